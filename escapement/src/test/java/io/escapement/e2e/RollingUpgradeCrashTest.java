@@ -105,8 +105,10 @@ class RollingUpgradeCrashTest {
     pipeline.text("select escapement.define_kind('%s', p_publish_result => true)".formatted(KIND));
     pipeline.text(
         """
-        select escapement.internal_mark_one(c.task_id, 1, null, '[1]', now(), null)
-        from escapement.submit('/e2e', 'marked', 'north', '%s', '{}') s, escapement.claim_due('dead' || s.decision, 'default', null, null, 1) c
+        select escapement.internal_mark_one((c.leased).task_id, 1, null, '[1]', now(), null)
+        from escapement.submit('/e2e', 'marked', 'north', '%s', '{}') s,
+          escapement.internal_claim('dead' || s.decision, 'dead', 'default', null, null, '{}', '(1,,,,,,,)', null, true) c
+        where (c.leased).task_id is not null
         """
             .formatted(KIND));
     pipeline.text(

@@ -156,7 +156,7 @@ class CatchUpKafkaTest {
   private List<String> claim() {
     started.addAll(
         sql.run(
-            "select event_id from claim_due(random()::text, 'default', null, null, 100) where answer = 'CLAIMED'"));
+            "select event_id from claim_next(random()::text, 'default', 100)"));
     return started;
   }
 }

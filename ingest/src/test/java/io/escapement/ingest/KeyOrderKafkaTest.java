@@ -54,9 +54,7 @@ class KeyOrderKafkaTest {
               () -> {
                 ran.addAll(
                     sql.run(
-                        """
-                        select c.event_id from claim_due('me', 'default', null, null, 10) c,
-                          observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}')"""));
+                        "select event_id from worker_fetch('me', 'default', 10), worker_finish(token)"));
                 return ran.size() >= expected.size();
               });
       assertThat(ran).isEqualTo(expected);

@@ -43,9 +43,9 @@ class ActivityPostgresTest {
 
   @Test
   void everyWayOfEndingAnAttemptIsCountedOnce() {
-    sql.run("select claim_due('w', 'default', null, null, 10)");
-    sql.run("select complete(%s, '{1}'); select fold()".formatted(tasks("1")));
-    sql.run("select complete(%s, '{1,1,1}')".formatted(tasks("2,3,7")));
+    sql.run("select claim_next('w', 'default', 10)");
+    sql.run("select complete_tasks(%s, '{1}'); select fold()".formatted(tasks("1")));
+    sql.run("select complete_tasks(%s, '{1,1,1}')".formatted(tasks("2,3,7")));
     sql.run(
         "select observe(%s, '{1,1,1}', '{COMPLETED,FAILED,POISONED}'), observe(%s, '{1}', '{RELEASED}')"
             .formatted(tasks("4,5,6"), tasks("8")));

@@ -20,7 +20,7 @@ class AttemptBatchesPostgresTest {
   @BeforeEach
   void claim() {
     sql.run("select submit('/test', n::text, 'acme', 'work', 'v') from generate_series(1, 2) n");
-    tasks = sql.run("select task_id from claim_due('me', 'default', null, null, 2) order by 1");
+    tasks = sql.run("select task_id from claim_next('me', 'default', 2) order by 1");
   }
 
   @Test
@@ -46,7 +46,7 @@ class AttemptBatchesPostgresTest {
     String calls =
         """
         select observe('{:task}', '{1}', '{RELEASED}'); commit;
-        select claim('me', null, '{:task}');
+        select claim_tasks('me', '{:task}');
         select answer from renew('{:task,:task}', '{1,2}')""";
 
     assertThat(sql.run(calls.replace(":task", tasks.getFirst())))

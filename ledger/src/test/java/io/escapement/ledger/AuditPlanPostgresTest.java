@@ -22,8 +22,8 @@ class AuditPlanPostgresTest {
         select escapement.submit('/t', n::text, 'acme', 'work', '{}') from generate_series(1, 500) n""");
     db.execute(
         """
-        select escapement.complete(array_agg(task_id), array_agg(attempt), array_agg(''::bytea))
-        from escapement.claim_due('me', 'default', null, null, 500)""");
+        select public.complete_tasks(array_agg(task_id), array_agg(attempt), array_agg(''::bytea))
+        from public.claim_next('me', 'default', 500)""");
     assertThat(db.number("select count(*) from escapement.effect")).isEqualTo(500);
     for (String table : new String[] {"attempt", "effect", "intent", "task"}) {
       db.execute(

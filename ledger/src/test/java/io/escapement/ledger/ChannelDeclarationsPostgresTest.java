@@ -130,7 +130,9 @@ class ChannelDeclarationsPostgresTest {
         "select escapement.submit('/s', '%s', 't', '%<s', '{}', p_max_attempts => 1)"
             .formatted(name));
     long task = db.number("select id from escapement.task where kind = '" + name + "'");
-    db.execute("select escapement.claim('w', '{}', '{%d}', '{%s}')".formatted(task, name));
+    db.execute(
+        "select claim_tasks('w', '{%d}', p_kinds => '{}', p_channels => '{%s}')"
+            .formatted(task, name));
     assertThat(declare(SHOP, name, code.formatted(bolder))).startsWith("UNCHANGED: the new times");
     db.execute("select escapement.observe('{%d}', '{1}', '{TIMEOUT}')".formatted(task));
     assertThat(declare(SHOP, name, code.formatted(bolder))).startsWith("UNCHANGED: the new times");

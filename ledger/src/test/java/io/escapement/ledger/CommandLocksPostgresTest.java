@@ -31,7 +31,7 @@ class CommandLocksPostgresTest extends LedgerCommandFixture {
       open.run("commit");
 
       command("6", "delete_schedule", schedule);
-      assertThat(open.run("select answer from claim('w', null, '{%d}')".formatted(task)))
+      assertThat(open.run("select answer from claim_tasks('w', '{%d}')".formatted(task)))
           .containsExactly("NOT_DUE");
       assertThat(open.run("select run_stored_command() from generate_series(1, 9)"))
           .hasSize(5)

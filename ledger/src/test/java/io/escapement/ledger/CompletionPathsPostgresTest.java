@@ -83,7 +83,7 @@ class CompletionPathsPostgresTest {
     connection = db.connection();
     run(
         """
-        set search_path = escapement;
+        set search_path = escapement, public;
         select define_channel('mail', 'OPAQUE', '10 seconds');
         select define_kind('work', p_backoff_base => '0', p_backoff_jitter => 0);
         select define_kind('other'), define_kind('call', p_channels => '{mail}', p_lease => '5 minutes');
@@ -101,8 +101,8 @@ class CompletionPathsPostgresTest {
     run(
         """
         select observe(array[task_id], '{1}', '{FAILED}')
-        from claim_due('first', 'default', null, '{work}', 3);
-        select claim_due('second', 'default', null, null, 100)""");
+        from claim_next('first', 'default', 3, '{work}');
+        select claim_next('second', 'default', 100)""");
   }
 
   @AfterAll
@@ -181,7 +181,7 @@ class CompletionPathsPostgresTest {
             .formatted(keys, array(batch, r -> "'COMPLETED'"), effects);
     Result observed = call("observe", observe);
     List<Result> marked = new ArrayList<>();
-    marked.add(call("complete", "select 'ok' from complete(" + keys + ", " + effects + ")"));
+    marked.add(call("complete", "select 'ok' from complete_tasks(" + keys + ", " + effects + ")"));
     if (batch.size() == 1) {
       Report one = batch.getFirst();
       marked.add(
@@ -211,7 +211,8 @@ class CompletionPathsPostgresTest {
       case OTHER_ATTEMPT -> attempt += random.nextBoolean() ? 1 : -1;
       case LEASE_ENDS_NOW -> run("update task set lease_until = '" + NOW + "' where id = " + task);
       case CANCEL_REQUESTED -> run("update task set cancel_requested = true where id = " + task);
-      case COMPLETED_BEFORE -> run("select complete('{%s}', '{%d}')".formatted(task, attempt));
+      case COMPLETED_BEFORE ->
+          run("select complete_tasks('{%s}', '{%d}')".formatted(task, attempt));
       default -> {}
     }
     List<String> effects = List.of("null", "''", "'\\x00ff'", "'done'");

@@ -2,7 +2,6 @@ package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.dispatch.DueClaims.claimDue;
-import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -175,8 +174,9 @@ class ConnectionsPostgresTest {
               () -> worker.claims().claim("me", all, Set.of(1L), 3),
               () -> claimDue(worker, "me", "default", all, 10),
               () ->
-                  released(worker)
-                      .horizon("default", List.of(1), all, Instant.now(), 9, true, Set.of()),
+                  worker
+                      .discovery()
+                      .horizon("default", List.of(1), all, Instant.EPOCH, Instant.now(), 9),
               () -> worker.discovery().reclaim("default", List.of(1), 10, OffsetDateTime.MIN),
               () -> worker.attempts().renew(List.of()),
               () -> worker.attempts().observe(List.of()));

@@ -198,8 +198,7 @@ class DeferredPostgresTest {
   }
 
   private List<String> claim() {
-    return sql.run(
-        "select event_id from claim_due(random()::text, 'default', null, null, 10) where answer = 'CLAIMED'");
+    return sql.run("select event_id from claim_next(random()::text, 'default', 10)");
   }
 
   private List<String> results() {

@@ -73,7 +73,7 @@ class DispatchLimitsPostgresTest {
     assertThat(run("select set_dispatch_limit('" + scope + "', '$', 2)"))
         .containsExactly("CREATED");
 
-    assertThat(claim(tasks.reversed())).containsExactly("CLAIMED", "CLAIMED", "PAUSED", "PAUSED");
+    assertThat(claim(tasks.reversed())).containsExactly("CLAIMED", "CLAIMED", "LIMITED", "LIMITED");
     assertThat(claim(others)).containsOnly("CLAIMED");
     assertThat(run("select attempt || ' ' || tries_left from task where id = " + tasks.getFirst()))
         .isEqualTo(run("select '0 ' || max_attempts from kind where name = '$'"));
@@ -121,9 +121,9 @@ class DispatchLimitsPostgresTest {
     assertThat(run("select set_dispatch_limit('kind', '$', 2)")).containsExactly("CHANGED");
     assertThat(run("select running from dispatch_limits")).containsExactly("10");
     end(tasks.subList(0, 8), "COMPLETED");
-    assertThat(claim(tasks.subList(10, 12))).containsOnly("PAUSED");
+    assertThat(claim(tasks.subList(10, 12))).containsOnly("LIMITED");
     end(tasks.subList(8, 9), "COMPLETED");
-    assertThat(claim(tasks.subList(10, 12))).containsExactly("CLAIMED", "PAUSED");
+    assertThat(claim(tasks.subList(10, 12))).containsExactly("CLAIMED", "LIMITED");
   }
 
   @Test
@@ -131,16 +131,16 @@ class DispatchLimitsPostgresTest {
     List<Long> tasks = submit(3);
     run("select set_dispatch_limit('kind', '$', p_rate => 1, p_per => '1 minute')");
     pass("1 hour");
-    assertThat(claim(tasks)).containsExactly("CLAIMED", "PAUSED", "PAUSED");
+    assertThat(claim(tasks)).containsExactly("CLAIMED", "LIMITED", "LIMITED");
     assertThat(
             run(
                 "select round(extract(epoch from next_token_at - claimed_at), 3) from dispatch_limits, task where id = "
                     + tasks.getFirst()))
         .containsExactly("60.000");
     pass("30 seconds");
-    assertThat(claim(tasks.subList(1, 3))).containsOnly("PAUSED");
+    assertThat(claim(tasks.subList(1, 3))).containsOnly("LIMITED");
     pass("30 seconds");
-    assertThat(claim(tasks.subList(1, 3))).containsExactly("CLAIMED", "PAUSED");
+    assertThat(claim(tasks.subList(1, 3))).containsExactly("CLAIMED", "LIMITED");
   }
 
   @Test
@@ -151,7 +151,7 @@ class DispatchLimitsPostgresTest {
       assertThat(claim(task)).containsExactly("CLAIMED");
       end(task, "RELEASED");
     }
-    assertThat(claim(task)).containsExactly("PAUSED");
+    assertThat(claim(task)).containsExactly("LIMITED");
   }
 
   @Test
@@ -177,8 +177,8 @@ class DispatchLimitsPostgresTest {
     List<Long> tasks = submit(3);
     run(
         "select set_dispatch_limit('kind', '$', 3, 1, '1 day', 3), set_dispatch_limit('tenant', '$', 1)");
-    assertThat(claim(tasks)).containsExactly("CLAIMED", "PAUSED", "PAUSED");
-    assertThat(claim(submit(3, "$", "$free"))).containsExactly("CLAIMED", "CLAIMED", "PAUSED");
+    assertThat(claim(tasks)).containsExactly("CLAIMED", "LIMITED", "LIMITED");
+    assertThat(claim(submit(3, "$", "$free"))).containsExactly("CLAIMED", "CLAIMED", "LIMITED");
   }
 
   @Test
@@ -212,12 +212,12 @@ class DispatchLimitsPostgresTest {
     List<Long> tasks = submit(4);
     claim(tasks.subList(0, 1));
     try (OwnerSession slow = new OwnerSession(db)) {
-      slow.run("begin; select claim('slow', null, '{%d}')".formatted(tasks.get(1)));
+      slow.run("begin; select claim_tasks('slow', '{%d}')".formatted(tasks.get(1)));
       run("select set_dispatch_limit('kind', '$', 3)");
       assertThat(run("select running from dispatch_limits")).containsExactly("1");
       slow.run("commit");
     }
-    assertThat(claim(tasks.subList(2, 4))).containsExactly("CLAIMED", "PAUSED");
+    assertThat(claim(tasks.subList(2, 4))).containsExactly("CLAIMED", "LIMITED");
   }
 
   @Test
@@ -227,7 +227,7 @@ class DispatchLimitsPostgresTest {
     try (OwnerSession operator = new OwnerSession(db)) {
       operator.run("begin; select set_dispatch_limit('kind', '" + name + "', 6)");
       assertThat(operator.run("show idle_in_transaction_session_timeout")).containsExactly("10s");
-      assertThat(claim(tasks)).containsExactly("PAUSED");
+      assertThat(claim(tasks)).containsExactly("LIMITED");
       assertThat(claim(submit(1, "$free", "$"))).containsExactly("CLAIMED");
       operator.run("commit");
     }
@@ -238,7 +238,7 @@ class DispatchLimitsPostgresTest {
   @CsvSource({
     "repeatable read, true, 'select set_dispatch_limit(''kind'', ''$'', 1)'",
     "repeatable read, false, 'select set_dispatch_limit(''kind'', ''$'', 1)'",
-    "repeatable read, true, 'select claim_due(''other'', ''$'', null, null, 1)'",
+    "repeatable read, true, 'select claim_next(''other'', ''$'', 1)'",
     "serializable, false, 'select set_dispatch_limit(''kind'', ''$'', 1)'"
   })
   void aClaimWithAnOldSnapshotFails(String level, boolean exists, String meanwhile) {
@@ -248,7 +248,7 @@ class DispatchLimitsPostgresTest {
       old.run("begin isolation level " + level + "; select count(*) from kind");
       run(meanwhile);
       assertThatThrownBy(
-              () -> old.run("select claim('old', null, %s)".formatted(array(tasks.subList(1, 3)))))
+              () -> old.run("select claim_tasks('old', %s)".formatted(array(tasks.subList(1, 3)))))
           .hasMessageContaining("could not serialize");
     }
   }
@@ -258,7 +258,7 @@ class DispatchLimitsPostgresTest {
     List<Long> tasks = submit(2);
     run("select set_dispatch_limit('kind', '$', 1)");
     run("begin isolation level repeatable read");
-    assertThat(claim(tasks)).containsExactly("CLAIMED", "PAUSED");
+    assertThat(claim(tasks)).containsExactly("CLAIMED", "LIMITED");
     run("commit");
   }
 
@@ -273,7 +273,7 @@ class DispatchLimitsPostgresTest {
     age("c", "2 seconds", "1 hour");
     end(tasks.subList(0, 1), "COMPLETED");
 
-    assertThat(claim(tasks.subList(3, 4))).containsExactly("PAUSED");
+    assertThat(claim(tasks.subList(3, 4))).containsExactly("LIMITED");
     assertThat(ask("c", tasks.get(2))).isEqualTo("LIMITED");
     assertThat(ask("b", tasks.get(1))).isEqualTo("CLAIMED");
     end(tasks.subList(1, 2), "COMPLETED");
@@ -316,7 +316,7 @@ class DispatchLimitsPostgresTest {
     run("select set_dispatch_limit('kind', '$', 1), set_dispatch_limit('kind', '$free', 1)");
     assertThat(
             run(
-                "select answer from claim('w', null, %s, null, 0) order by task_id"
+                "select answer from claim_tasks('w', %s, 0) order by task_id"
                     .formatted(array(tasks))))
         .containsExactly("SUSPECT", "CLAIMED");
   }
@@ -336,8 +336,7 @@ class DispatchLimitsPostgresTest {
     assertThat(ask("a", suspect)).isEqualTo("SUSPECT");
     age("a/suspects", "0", "1 hour");
     assertThat(ask("a", tasks.get(2))).isEqualTo("LIMITED");
-    assertThat(
-            run("select answer from claim('turn', null, '{%d}', null, 1, 'a')".formatted(suspect)))
+    assertThat(run("select answer from claim_tasks('turn', '{%d}', 1, 'a')".formatted(suspect)))
         .containsExactly("CLAIMED");
   }
 
@@ -349,7 +348,7 @@ class DispatchLimitsPostgresTest {
     run("select set_dispatch_limit('" + scope + "', '$', 2)");
     run(
         "update task set due_at = now() - interval '1 hour' + id * interval '1 ms' where queue = '$'");
-    assertThat(run("select task_id from claim_due('w', '$', null, null, 4)"))
+    assertThat(run("select task_id from claim_next('w', '$', 4)"))
         .map(Long::valueOf)
         .containsExactly(tasks.get(0), tasks.get(1), others.get(0), others.get(1));
     assertThat(
@@ -523,13 +522,13 @@ class DispatchLimitsPostgresTest {
   /** The answers, in the order of the tasks. */
   private List<String> claim(List<Long> tasks) {
     return run(
-        "select answer from claim('w%d', null, %s) order by array_position(%2$s, task_id)"
+        "select answer from claim_tasks('w%d', %s) order by array_position(%2$s, task_id)"
             .formatted(++claims, array(tasks)));
   }
 
   /** Claims a task as a dispatcher does. */
   private String ask(String waiter, long task) {
-    return run("select answer from claim('w%d', null, '{%d}', null, 0, '%s')"
+    return run("select answer from claim_tasks('w%d', '{%d}', 0, '%s')"
             .formatted(++claims, task, waiter))
         .getFirst();
   }

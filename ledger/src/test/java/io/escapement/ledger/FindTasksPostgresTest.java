@@ -49,7 +49,7 @@ class FindTasksPostgresTest {
       update task set due_at = now() + id % 2 * interval '1 day' + interval '1 hour'
       where id % 7 = 0 and due_at is not null;
       select advance_keys(1000);
-      select count(*) from claim('w', null, array(select id from task where id % 7 > 1));
+      select count(*) from claim_tasks('w', array(select id from task where id % 7 > 1));
       select observe(array[id], array[attempt],
         array[case action when 'RUN' then ('{COMPLETED,FAILED,POISONED}'::text[])[id % 4 + 1]
                           else ('{ACCEPTED,TIMEOUT,REJECTED}'::text[])[id % 4 + 1] end],
@@ -59,7 +59,7 @@ class FindTasksPostgresTest {
       update task_end set at = at - task_ids[1] % 3 * interval '1 minute';
       select cancel_one(id), quarantine(id + 7) from task where id % 49 = 0;
       select set_preference('t1', 'k1', c, 'address', false) from unnest('{local,fax}'::text[]) c;
-      select count(*) from claim('w', null, array(select id from task where kind = 'note' and tenant = 't1'))
+      select count(*) from claim_tasks('w', array(select id from task where kind = 'note' and tenant = 't1'))
       """;
 
   private static TestLedger db;

@@ -55,8 +55,11 @@ class GuardsPostgresTest {
   @Test
   void whatIsOutOfBoundsIsRefusedInWords() {
     String[][] wrong = {
-      {"claim('', null, '{1}')", "a lease owner has 1 to 512 bytes"},
-      {"claim(repeat('w', 513), null, '{1}')", "a lease owner has 1 to 512 bytes"},
+      {"internal_claim_tasks('', null, '{1}', null, null, 0)", "a lease owner has 1 to 512 bytes"},
+      {
+        "internal_claim_tasks(repeat('w', 513), null, '{1}', null, null, 0)",
+        "a lease owner has 1 to 512 bytes"
+      },
       {"claim_due('w', 'default', null, null, 0)", "limit is from 1 to 10000"},
       {"claim_due('w', 'default', null, null, 10001)", "limit is from 1 to 10000"},
       {"forget(0)", "the limit is from 1 to 100000"},
@@ -87,9 +90,10 @@ class GuardsPostgresTest {
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(claimDue(worker, "w/2", "default", other, 10)).isEmpty();
     assertThat(
-            released(worker)
+            worker
+                .discovery()
                 .horizon(
-                    "default", TestLedger.ALL_SLOTS, other, Instant.now(), 1_000, false, Set.of())
+                    "default", TestLedger.ALL_SLOTS, other, Instant.EPOCH, Instant.now(), 1_000)
                 .entries())
         .isEmpty();
   }

@@ -88,7 +88,7 @@ class HistoryPostgresTest {
 
   private void claim(String owner) {
     db.execute(
-        "select * from escapement.claim('%s', null, array(select id from escapement.task))"
+        "select * from public.claim_tasks('%s', array(select id from escapement.task))"
             .formatted(owner));
   }
 

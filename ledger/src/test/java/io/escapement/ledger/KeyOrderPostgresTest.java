@@ -181,16 +181,16 @@ class KeyOrderPostgresTest {
       quoteCharacter = '"',
       textBlock =
           """
-          ordered | DONE       | select complete(array[$a], '{1}')
+          ordered | DONE       | select complete_tasks(array[$a], '{1}')
           ordered | DONE       | select observe(array[$a], '{1}', '{COMPLETED}')
           call    | DONE       | select observe(array[$a], '{1}', '{ACCEPTED}')
           call    | FAILED     | select observe(array[$a], '{1}', '{REJECTED}')
           call    | FAILED     | select observe(array[$a], '{1}', '{TIMEOUT}'); select resolve($a, 'FAILED')
-          ordered | FAILED     | update task set expires_at = now() where id = $a; select claim('w', null, array[$a])
+          ordered | FAILED     | update task set expires_at = now() where id = $a; select claim_tasks('w', array[$a])
           ordered | CANCELLED  | select cancel('/test', 'a')
           ordered | CANCELLED  | select quarantine($a); select cancel('/test', 'a')
           ordered | CANCELLED  | select cancel('/test', 'a'); select observe(array[$a], '{1}', '{FAILED}')
-          note    | SUPPRESSED | delete from preference; select claim('w', null, array[$a])
+          note    | SUPPRESSED | delete from preference; select claim_tasks('w', array[$a])
           """)
   void everyFinalStateFreesTheKey(String kind, String state, String end) {
     KEYS.run("delete from preference where channel = 'mail'");
@@ -205,9 +205,9 @@ class KeyOrderPostgresTest {
   }
 
   @Test
-  void aWorkerInSqlNeedsOnlyClaimDue() {
+  void aWorkerNeedsOnlyToFetch() {
     KEYS.admit(ordered("a"), ordered("b"));
-    String claim = "select event_id from claim_due(random()::text, 'default', null, null, 10)";
+    String claim = "select event_id from worker_fetch('w', 'default', 10)";
     assertThat(KEYS.run(claim)).containsExactly("a");
     KEYS.run(complete("a"));
     assertThat(KEYS.run(claim)).containsExactly("b");
@@ -291,8 +291,11 @@ class KeyOrderPostgresTest {
   void aFollowerExpiresOnlyAsTheHead() {
     KEYS.admit(ordered("a"), ordered("b"), ordered("c"));
     KEYS.run("update task set expires_at = now() where id = " + task("b"));
-    KEYS.run("select reclaim('default', array(select generate_series(0, 255)), 10)");
+    String reclaim = "select reclaim('default', array(select generate_series(0, 255)), 10)";
+    KEYS.run(reclaim);
+    assertThat(KEYS.states()).containsExactly("a SCHEDULED", "b SCHEDULED", "c SCHEDULED");
     assertThat(KEYS.drain()).containsExactly("a");
+    KEYS.run(reclaim);
     assertThat(KEYS.states()).containsExactly("a DONE", "b FAILED", "c SCHEDULED");
     assertThat(KEYS.drain()).containsExactly("c");
   }

@@ -97,7 +97,7 @@ class KeyReplacePostgresTest {
   void eachChannelOfARecipientIsReplacedByItself() {
     KEYS.run("select set_key_mode('note', 'REPLACE')");
     KEYS.admit(latest("a").kind("note"));
-    KEYS.run("select claim('w', null, array[task]) from requests where channel = 'mail'");
+    KEYS.run("select claim_tasks('w', array[task]) from requests where channel = 'mail'");
     KEYS.admit(latest("b").kind("note"), latest("c").kind("note"));
     assertThat(KEYS.states())
         .containsExactly(
@@ -229,7 +229,7 @@ class KeyReplacePostgresTest {
   void aTaskThatIsClaimedDuringItsReplacementRuns() {
     KEYS.run("select set_tenant('acme', 1)");
     KEYS.admit(latest("a"));
-    KEYS.elsewhere("begin; select claim('w', null, array[" + task("a") + "])");
+    KEYS.elsewhere("begin; select claim_tasks('w', array[" + task("a") + "])");
     assertThat(KEYS.admit(latest("b"))).as("it frees nothing").containsExactly(TENANT_FULL);
     KEYS.run("select set_tenant('acme', 2)");
     KEYS.admit(latest("b"));
@@ -250,7 +250,7 @@ class KeyReplacePostgresTest {
     KEYS.admit(at("c", -3));
     KEYS.elsewhere("rollback");
 
-    assertThat(KEYS.run("select answer from claim('w', null, array[" + task("a") + "])"))
+    assertThat(KEYS.run("select answer from claim_tasks('w', array[" + task("a") + "])"))
         .containsExactly("NOT_CLAIMABLE");
     assertThat(KEYS.drain()).containsExactly("c");
   }

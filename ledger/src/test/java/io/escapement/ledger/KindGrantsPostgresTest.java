@@ -85,13 +85,11 @@ class KindGrantsPostgresTest {
     assertThat(
             as(
                 SHOP,
-                "select concat_ws(' ', answer, kind, tenant) from claim('shop', null, %s)"
+                "select concat_ws(' ', answer, (leased).kind, (leased).tenant, (refused).kind, (refused).tenant) from claim_tasks('shop', %s)"
                     .formatted(tasks)))
         .containsExactlyInAnyOrder(
             "CLAIMED shop.close acme", "CLAIMED shop.mail acme", "NOT_CLAIMABLE", "NOT_CLAIMABLE");
-    String due =
-        "select kind from claim_due('due', 'default', null, '{hr.pay}', 10, '{local,mail}')"
-            + " where answer = 'CLAIMED'";
+    String due = "select kind from claim_next('due', 'default', 10, '{hr.pay}', '{local,mail}')";
     assertThat(as(SHOP, due)).isEmpty();
     assertThat(as(OPEN, due)).containsExactlyInAnyOrder("hr.pay", "hr.mail");
   }
@@ -99,10 +97,14 @@ class KindGrantsPostgresTest {
   @Test
   void theAttemptsOfOtherKindsDoNotExistForARestrictedLogin() throws SQLException {
     String tasks = submit("hr.pay", "shop.close");
-    as(OPEN, "select claim('hr', null, %s)".formatted(tasks));
+    as(OPEN, "select claim_tasks('hr', %s)".formatted(tasks));
     String foreign = "(%s)[1]".formatted(tasks);
 
-    for (String call : List.of("claimed_by('hr')", "claimed_by('hr', %s)".formatted(tasks))) {
+    for (String call :
+        List.of(
+            "internal_repeat_claim('hr', 'default', 0)",
+            "claimed_by('hr')",
+            "claimed_by('hr', %s)".formatted(tasks))) {
       assertThat(as(SHOP, "select kind from " + call)).containsExactly("shop.close");
       assertThat(as(OPEN, "select kind from " + call)).hasSize(2);
     }
@@ -125,7 +127,7 @@ class KindGrantsPostgresTest {
   @Test
   void aRestrictedLoginEndsAllExpiredLeasesAndLearnsOnlyOfItsOwn() throws SQLException {
     String tasks = submit("shop.close", "hr.pay");
-    as(OPEN, "select claim('hr', null, %s)".formatted(tasks));
+    as(OPEN, "select claim_tasks('hr', %s)".formatted(tasks));
     db.expireLeases();
     assertThat(as(SHOP, "select task_id from reclaim('default', %s, 10) offset 1".formatted(SLOTS)))
         .isEqualTo(db.column("select id from escapement.task where kind = 'shop.close'"));
@@ -209,7 +211,7 @@ class KindGrantsPostgresTest {
   private List<String> as(String login, String query) throws SQLException {
     try (Connection connection = DriverManager.getConnection(db.config().url(), login, login);
         Statement statement = connection.createStatement()) {
-      statement.execute("set search_path = escapement");
+      statement.execute("set search_path = escapement, public");
       List<String> values = new ArrayList<>();
       try (ResultSet rows = statement.executeQuery(query)) {
         while (rows.next()) {

@@ -68,10 +68,10 @@ class KindOwnersPostgresTest {
     assertThat(kindsOf("shop")).containsExactly("hotel.close", "hotel.remind");
 
     long task = submit("hotel.close");
-    String claim = "select answer from claim_due('w', 'shop', null, null, 1)";
-    String complete = "select complete('{%d}', '{1}')".formatted(task);
+    String claim = "select kind from claim_next('w', 'shop', 1)";
+    String complete = "select complete_tasks('{%d}', '{1}')".formatted(task);
     assertThat(as("hotel", claim)).isEmpty();
-    assertThat(as("shop", claim)).containsExactly("CLAIMED");
+    assertThat(as("shop", claim)).containsExactly("hotel.close");
     assertThatThrownBy(() -> as("hotel", complete)).hasMessageContaining("the lease expired");
     assertThatThrownBy(() -> as("hotel", "select enqueue('/hotel', '1', 'hotel.close', '', 't')"))
         .hasMessageContaining("may not enqueue");
@@ -270,12 +270,14 @@ class KindOwnersPostgresTest {
       sql.run("set session authorization owning_shop");
       for (String call :
           List.of(
-              "claim_due('w', 'shop', null, null, 2)",
-              "claim_due('empty', 'shop', null, null, 2)",
+              "claim_next('w', 'shop', 2)",
+              "claim_next('empty', 'shop', 2)",
+              "worker_fetch('w', 'shop')",
+              "internal_timers('shop', '{0}', null, null, '-infinity', now(), 1)",
               "horizon('shop', '{0}', null, now(), 1)",
               "lanes_of($)",
               "renew($, '{1,1}')",
-              "complete(($::bigint[])[:1], '{1}')",
+              "complete_tasks(($::bigint[])[:1], '{1}')",
               "observe($, '{1,1}', '{COMPLETED,COMPLETED}')",
               "enqueue('/shop', $, 'own1', '', 't')",
               "cancel('/shop', $)")) {

@@ -96,8 +96,7 @@ public final class LedgerBench {
     while (true) {
       long claiming = System.nanoTime();
       List<ClaimAnswer> answers =
-          claimDue(
-              worker, "bench/" + claiming, "default", WorkFilter.ANY, BATCH);
+          claimDue(worker, "bench/" + claiming, "default", WorkFilter.ANY, BATCH);
       claimNanos += System.nanoTime() - claiming;
       if (answers.isEmpty()) {
         break;
@@ -127,17 +126,16 @@ public final class LedgerBench {
   }
 
   private static double emptyClaimBuffers(Statement sql) throws SQLException {
-    return buffers(sql, "select * from escapement.claim_due('b', 'default', '{7}', null, 10)");
+    return buffers(sql, "select * from public.claim_next('b', 'default', 10, p_resume => true)");
   }
 
   private double claimBuffers(TestLedger db, IngestLedger ingest, Statement sql)
       throws SQLException {
     db.submit(ingest, batch());
-    double buffers =
-        buffers(sql, "select * from escapement.claim_due('b', 'default', null, null, 100)");
+    double buffers = buffers(sql, "select * from public.claim_next('b', 'default', 100)");
     sql.execute(
         "with due as (select id from escapement.task where state = 'SCHEDULED' and due_at <= now())"
-            + " select escapement.claim('drain', null, array(select id from due))");
+            + " select public.claim_tasks('drain', array(select id from due))");
     sql.execute(
         "select escapement.observe(array_agg(id), array_agg(attempt),"
             + " array_agg('COMPLETED'::text), null, array_agg('x'::bytea))"
@@ -218,7 +216,7 @@ public final class LedgerBench {
       runnable[i] = Requests.request("p" + i).tenant("t" + i % 10).dueAt(Instant.now()).build();
     }
     db.submit(ingest, runnable);
-    String claim = "select count(*) from escapement.claim_due('b', 'default', null, null, 100)";
+    String claim = "select count(*) from public.claim_next('b', 'default', 100)";
     double without = medianMillis(sql, claim);
     report("pause", "claim_without", without, "ms");
     load(sql, "paused", PAUSED, "'SCHEDULED'", "now() - interval '1 hour'");

@@ -7,7 +7,6 @@ import static io.escapement.ledger.admission.Decision.CONFLICT;
 import static io.escapement.ledger.admission.Decision.GLOBAL_FULL;
 import static io.escapement.ledger.admission.Decision.REPLAY;
 import static io.escapement.ledger.admission.Decision.TENANT_FULL;
-import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,7 +31,6 @@ import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -199,15 +197,15 @@ class LedgerFactsPostgresTest {
           .isInstanceOf(ClaimAnswer.NotClaimable.class);
     }
     assertThat(
-            released(worker)
+            worker
+                .discovery()
                 .horizon(
                     "default",
                     ALL_SLOTS,
                     WorkFilter.ANY,
+                    Instant.EPOCH,
                     later.plusSeconds(120),
-                    100,
-                    false,
-                    Set.of())
+                    100)
                 .entries())
         .isEmpty();
     assertThat(use()).containsOnly("0,0");

@@ -30,11 +30,15 @@ class LimitRefusalsPostgresTest {
 
   @Test
   void aTenantWithRoomGetsItsOtherTasksWhenOneWaitsForItsKind() {
-    submit("work", "a", "b");
+    submit("work", "a");
+    claimAll();
+    submit("work", "b");
     submit("unlimited", "b");
-    assertThat(
-            sql.run("select tenant || ' ' || kind from claim_due('w', 'default', null, null, 2)"))
-        .containsExactly("a work", "b unlimited");
+    // A claim reads its lanes in random order.
+    for (int i = 0; i < 20; i++) {
+      assertThat(sql.run("begin; select kind from claim_next('w', 'default', 1); rollback"))
+          .containsExactly("unlimited");
+    }
   }
 
   @Test
@@ -77,8 +81,8 @@ class LimitRefusalsPostgresTest {
   private List<String> claimAll() {
     return sql.run(
         """
-        select coalesce(limit_scope, answer)
-        from claim('w', null, array(select id from task order by id), null, 0, 'waiter')
+        select coalesce((refused).limit_scope, answer)
+        from claim_tasks('w', array(select id from task order by id), 0, 'waiter')
         order by task_id""");
   }
 }

@@ -68,8 +68,8 @@ class LostLeasesPostgresTest {
   private String claim(Object maxLost) {
     return db.column(
             """
-            select concat_ws(' ', answer, attempt, tries_left) from escapement.claim(
-              gen_random_uuid()::text, null, array(select id from escapement.task), null, %s)
+            select concat_ws(' ', answer, attempt, (leased).tries_left, (refused).lost_leases, (refused).spare_tries)
+            from claim_tasks(gen_random_uuid()::text, array(select id from escapement.task), %s)
             """
                 .formatted(maxLost))
         .getFirst();

@@ -29,6 +29,8 @@ final class MainPath {
       path.defineWork();
       path.admit();
       path.complete();
+      path.fetch();
+      path.workAsAnEarlierRelease();
       path.cancelAfterFailure();
       path.quarantineAndPause();
       path.callTheOutside();
@@ -72,12 +74,40 @@ final class MainPath {
   private void complete() throws SQLException {
     as(Role.DISPATCHER);
     for (String task : rows(claimDue("w/1"))) {
-      says("HELD", "select escapement.fence(%s, 1)".formatted(task));
       says("RENEWED", "select answer from escapement.renew('{%s}', '{1}')".formatted(task));
-      says("DONE", observe(task, 1, "COMPLETED", "'{\"\\\\x02\"}'"));
+      says(
+          task,
+          "select task_id from escapement.internal_repeat_claim('w/1', 'default', 0) order by 1 limit 1");
+      rows("select escapement.internal_mark_one(%s, 1, null, null, pg_catalog.now(), null)".formatted(task));
+      assertThat(rows("select escapement.internal_finalize_marks('{%s}')".formatted(task)))
+          .isEmpty();
       says("COMPLETED", "select escapement.outcome(%s, 1)".formatted(task));
     }
-    assertThat(rows("select task_id from escapement.claimed_by('w/1', '{1}')")).isEmpty();
+    assertThat(rows("select task_id from escapement.internal_repeat_claim('w/1', 'default', 0)"))
+        .isEmpty();
+  }
+
+  private void fetch() throws SQLException {
+    as(Role.INGEST);
+    says("accepted", submit("fetched", "work"));
+    as(Role.DISPATCHER);
+    String fetch = "select token from escapement.worker_fetch('w', 'default')";
+    rows("select escapement.worker_finish('%s')".formatted(rows(fetch).getFirst()));
+    assertThat(rows(fetch)).isEmpty();
+  }
+
+  private void workAsAnEarlierRelease() throws SQLException {
+    as(Role.INGEST);
+    says("accepted", submit("released", "work"));
+    as(Role.DISPATCHER);
+    String horizon =
+        "select task_id from escapement.horizon('default', '{%s}', null, 'infinity', 10) offset 1";
+    String task = rows(horizon.formatted(allSlots())).getFirst();
+    says(task, "select task_id from escapement.claim_due('old', 'default', null, null, 10)");
+    says(task, "select task_id from escapement.claimed_by('old', '{%s}')".formatted(task));
+    says("HELD", "select escapement.fence(%s, 1)".formatted(task));
+    rows("select escapement.complete('{%s}', '{1}')".formatted(task));
+    says("COMPLETED", "select escapement.outcome(%s, 1)".formatted(task));
   }
 
   private void cancelAfterFailure() throws SQLException {
@@ -95,9 +125,9 @@ final class MainPath {
     says("accepted", submit("c", "work"));
     as(Role.DISPATCHER);
     String task =
-        rows("select task_id from escapement.horizon('default', '{"
+        rows("select task_id from escapement.internal_timers('default', '{"
                 + allSlots()
-                + "}', null, 'infinity', 10) offset 1")
+                + "}', null, null, '-infinity', 'infinity', 10)")
             .get(0);
     as(Role.OPERATOR);
     says("QUARANTINED", "select escapement.quarantine(%s)".formatted(task));
@@ -106,7 +136,10 @@ final class MainPath {
     says("PAUSED", "select escapement.pause('kind', 'work')");
     as(Role.DISPATCHER);
     assertThat(rows(claimDue("w/3"))).isEmpty();
-    says("PAUSED", "select answer from escapement.claim('w/4', null, '{%s}')".formatted(task));
+    says(
+        "PAUSED",
+        "select (refused).reason from escapement.internal_claim_tasks('w/4', null, '{%s}', null, null, 0)"
+            .formatted(task));
     as(Role.OPERATOR);
     says("RESUMED", "select escapement.resume('kind', 'work')");
     as(Role.DISPATCHER);
@@ -142,7 +175,7 @@ final class MainPath {
             + "')");
     says("SET", preference(recipient, false));
     as(Role.DISPATCHER);
-    says("SUPPRESSED", "select state from escapement.claim_due('w/8', 'default', null, null, 10)");
+    says("SUPPRESSED", claimDue("w/8", "(refused).state"));
     as(Role.INGEST);
     says("accepted", submit("g", "work"));
     as(Role.DISPATCHER);
@@ -217,8 +250,14 @@ final class MainPath {
   }
 
   private static String claimDue(String owner) {
-    return "select task_id from escapement.claim_due('%s', 'default', null, null, 10)"
-        .formatted(owner);
+    return claimDue(owner, "(leased).task_id");
+  }
+
+  private static String claimDue(String owner, String column) {
+    return """
+        select %s from escapement.internal_claim('%s', 'w', 'default', null, null, '{}', '(10,,,,,,,)', null, true)
+        where %1$s is not null"""
+        .formatted(column, owner);
   }
 
   private static String observe(String task, int attempt, String seen, String effects) {

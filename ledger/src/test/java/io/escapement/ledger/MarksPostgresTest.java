@@ -38,7 +38,7 @@ class MarksPostgresTest {
   void claim() {
     sql.run("select set_key_mode('work', 'ORDERED'), set_dispatch_limit('kind', 'work', 1)");
     sql.run("select submit('/test', 'a', 'acme', 'work', 'v', 'key')");
-    task = sql.run("select task_id from claim_due('me', 'default', null, null, 1)").getFirst();
+    task = sql.run("select task_id from claim_next('me', 'default', 1)").getFirst();
     sql.run("select advance_keys(10)");
   }
 
@@ -59,7 +59,7 @@ class MarksPostgresTest {
           status from task_summaries                            | RUNNING   | DONE
           max(event) from history('/test', 'a')                 | CLAIMED   | DONE
           count(*) from in_flight                               | 1         | 0
-          count(*) from repeat_claim('me', '{:task}')           | 1         | 0
+          count(*) from internal_repeat_claim('me', 'default', 0) | 1         | 0
           free from limit_state                                 | 0         | 1
           """)
   void everybodySeesTheMark(String query, String before, String after) {
@@ -132,7 +132,7 @@ class MarksPostgresTest {
         .hasMessageContaining("no rule");
     run(MARK);
     assertThatThrownBy(() -> run(MARK)).hasMessageContaining("effect_pkey");
-    assertThatThrownBy(() -> run("select complete('{:task}', '{1}')"))
+    assertThatThrownBy(() -> run("select complete_tasks('{:task}', '{1}')"))
         .hasMessageContaining("effect_pkey");
   }
 
@@ -203,8 +203,7 @@ class MarksPostgresTest {
   @Test
   void failedMarksTakeTurnsIfTheyDoNotFitInOneSweep() {
     run("select define_kind('free'); select submit('/test', 'b', 'acme', 'free', 'v')");
-    String repaired =
-        run("select task_id from claim_due('me', 'default', null, null, 1)").getFirst();
+    String repaired = run("select task_id from claim_next('me', 'default', 1)").getFirst();
     run(MARK + "; " + MARK.replace(":task", repaired));
     run(
         """

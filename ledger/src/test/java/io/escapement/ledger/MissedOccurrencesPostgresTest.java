@@ -67,8 +67,7 @@ class MissedOccurrencesPostgresTest {
     at.run("select submit(:source, 'later', 'default', 'work', '{}')");
     at.fireAt("11:00");
 
-    assertThat(at.one("select event_id from claim_due('w', 'default', null, null, 1)"))
-        .endsWith("11:00:00Z");
+    assertThat(at.one("select event_id from claim_next('w', 'default', 1)")).endsWith("11:00:00Z");
   }
 
   @Test
@@ -282,7 +281,7 @@ class MissedOccurrencesPostgresTest {
     return at.run(
         """
         select substring(event_id from 'T(..:..)')
-        from claim_due(gen_random_uuid()::text, 'default', null, null, 10) order by 1""");
+        from claim_next(gen_random_uuid()::text, 'default', 10) order by 1""");
   }
 
   private void end(String seen) {

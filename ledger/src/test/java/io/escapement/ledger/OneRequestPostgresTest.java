@@ -223,7 +223,7 @@ class OneRequestPostgresTest {
   @ParameterizedTest
   @CsvSource({"REFUSED, 1", "REJECTED, 2"})
   void aRetryKeepsItsIdempotencyKeyUnlessThatWasRejected(String seen, int keys) {
-    String claim = "select idempotency_key from claim_due('w', 'default', null, null, 1)";
+    String claim = "select idempotency_key from claim_next('w', 'default', 1)";
     KEYS.admit(ordered("a").kind("call"));
     String first = KEYS.run(claim).getFirst();
     KEYS.observe("a", seen);
@@ -247,7 +247,7 @@ class OneRequestPostgresTest {
     retry(failed);
     decide(true);
 
-    assertThat(KEYS.run("select idempotency_key from claim_due('w', 'default', null, null, 1)"))
+    assertThat(KEYS.run("select idempotency_key from claim_next('w', 'default', 1)"))
         .isEqualTo(KEYS.run("select id || '-' || last_format1_task from ledger"));
   }
 

@@ -134,7 +134,7 @@ class RecordsPostgresTest {
             db.column(
                 """
         select c.event_id || coalesce(' after ' || i.event_id, '')
-        from escapement.claim_due('me', 'default', null, null, 10) c
+        from public.claim_next('me', 'default', 10) c
           left join escapement.intent i on i.id::text = split_part(address, ' ', 3)"""))
         .containsExactlyInAnyOrder("2", "3 after 2");
   }
@@ -163,7 +163,7 @@ class RecordsPostgresTest {
     }
     assertThat(
             db.column(
-                "select split_part(address, ' ', 2) from escapement.claim_due('me', 'default', null, null, 1)"))
+                "select split_part(address, ' ', 2) from public.claim_next('me', 'default', 1)"))
         .isEqualTo(db.column("select worker from escapement.attempt where number = 2"));
   }
 
@@ -362,8 +362,9 @@ class RecordsPostgresTest {
   }
 
   private List<String> claim() {
+    db.execute("select escapement.advance_keys(100)");
     return db.column(
-        "select event_id from escapement.claim_due(gen_random_uuid()::text, 'default', null, null, 10)");
+        "select event_id from public.claim_next(gen_random_uuid()::text, 'default', 10)");
   }
 
   private List<String> states() {

@@ -22,7 +22,7 @@ class ResultsPostgresTest {
   private static final String SUBMIT = "select submit('/test', 'a', 'acme', 'work', 'v')";
   private static final String SCHEDULE = "select schedule_task('/test', 'a', 'work', '{}', 'acme')";
   private static final String DECIDE = "select decide_enqueued(null, false, 9)";
-  private static final String CLAIMS = " from claim_due('me', 'default', null, null, 99)";
+  private static final String CLAIMS = " from claim_next('me', 'default', 99)";
   private static final String MARK =
       "select internal_mark_one(task_id, attempt, null, %s, now(), null)" + CLAIMS;
   private static final String OBSERVE =

@@ -164,7 +164,7 @@ class SchedulesPostgresTest {
     assertThat(at.problems()).singleElement().asString().startsWith("SCHEDULE_BLOCKED");
     at.work();
     at.fireAt("12:03");
-    at.run("select claim_due('me', 'default', null, null, 1)");
+    at.run("select claim_next('me', 'default', 1)");
     at.fireAt("13:00");
     assertThat(at.requests()).containsExactly("n/10:00", "n/11:00", "n/12:00");
     assertThat(at.read("n", "skipped")).isEqualTo("1");
@@ -181,7 +181,7 @@ class SchedulesPostgresTest {
   void anOccurrenceIsSkippedAndCountedWhileItsPredecessorRunsOrRetries() {
     at.define("n", HOURLY);
     at.fireAt("10:00");
-    String task = at.one("select task_id from claim_due('me', 'default', null, null, 1)");
+    String task = at.one("select task_id from claim_next('me', 'default', 1)");
     at.fireAt("13:00");
     assertSkipping(3, "is running");
     at.run(

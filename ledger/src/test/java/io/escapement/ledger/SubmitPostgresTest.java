@@ -56,9 +56,9 @@ class SubmitPostgresTest {
     submit("'/s', '1', 'acme', 'work', 'abc'");
     assertThat(
             db.column(
-                "select convert_from(value, 'UTF8') || ' ' || answer"
-                    + " from escapement.claim_due('me', 'default', null, null, 5)"))
-        .containsExactly("abc CLAIMED");
+                "select convert_from(value, 'UTF8') || ' ' || attempt"
+                    + " from public.claim_next('me', 'default', 5)"))
+        .containsExactly("abc 1");
     assertThat(
             db.column(
                 "select state from escapement.observe(array(select id from escapement.task),"
@@ -133,7 +133,7 @@ class SubmitPostgresTest {
     db.execute("update escapement.task set attempt = 2000000000");
     assertThat(
             db.column(
-                "select answer from escapement.claim('me', null, array(select id from escapement.task))"))
+                "select answer from public.claim_tasks('me', array(select id from escapement.task))"))
         .containsExactly("NOT_CLAIMABLE");
     db.execute("update escapement.task set attempt = 0");
   }
@@ -145,7 +145,7 @@ class SubmitPostgresTest {
         "select escapement.define_kind('slow', p_backoff_base => '7 days', p_backoff_cap => '7 days')");
     submit("'/s', '1', 'acme', 'slow', 'a'");
     db.execute("update escapement.task set attempt = 1999999999");
-    db.execute("select escapement.claim('me', null, array(select id from escapement.task))");
+    db.execute("select public.claim_tasks('me', array(select id from escapement.task))");
     db.execute(
         "select escapement.observe(array(select id from escapement.task), array[2000000000],"
             + " array['FAILED'], null, null)");

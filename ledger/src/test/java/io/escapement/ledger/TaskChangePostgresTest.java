@@ -53,7 +53,7 @@ class TaskChangePostgresTest {
     sql.run(
         """
         select advance_keys(10);
-        select observe(array[task_id], array[attempt], '{%s}') from claim('w', null, '{%d}')"""
+        select observe(array[task_id], array[attempt], '{%s}') from claim_tasks('w', '{%d}')"""
             .formatted(seen, task.task()));
     return task(task.id());
   }

@@ -1,7 +1,6 @@
 package io.escapement.ledger;
 
 import static io.escapement.ledger.Requests.request;
-import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,10 +11,10 @@ import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.ObserveAnswer;
-import io.escapement.ledger.dispatch.ReleasedCalls.Page;
 import io.escapement.ledger.dispatch.RenewAnswer;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.escapement.ledger.outbox.OutboxEvent;
@@ -85,27 +84,27 @@ class TaskLifePostgresTest {
         .satisfiesExactly(
             a -> assertThat(a).isInstanceOf(ClaimAnswer.NotDue.class),
             a -> assertThat(a).isInstanceOf(ClaimAnswer.NotVisible.class));
-    Page near =
-        released(worker)
+    Horizon near =
+        worker
+            .discovery()
             .horizon(
                 "default",
                 ALL_SLOTS,
                 new WorkFilter(Set.copyOf(KINDS), null),
+                Instant.EPOCH,
                 Instant.now().plusSeconds(60),
-                1_000,
-                false,
-                Set.of());
+                1_000);
     assertThat(near.entries()).isEmpty();
-    Page far =
-        released(worker)
+    Horizon far =
+        worker
+            .discovery()
             .horizon(
                 "default",
                 ALL_SLOTS,
                 new WorkFilter(Set.copyOf(KINDS), null),
+                Instant.EPOCH,
                 due.plusSeconds(1),
-                1_000,
-                false,
-                Set.of());
+                1_000);
     assertThat(far.entries()).singleElement().extracting("task").isEqualTo(task);
   }
 
@@ -123,15 +122,15 @@ class TaskLifePostgresTest {
         .singleElement()
         .isInstanceOf(ClaimAnswer.NotClaimable.class);
     assertThat(
-            released(worker)
+            worker
+                .discovery()
                 .horizon(
                     "default",
                     ALL_SLOTS,
                     new WorkFilter(Set.of("another"), null),
+                    Instant.EPOCH,
                     Instant.now(),
-                    100,
-                    false,
-                    Set.of())
+                    100)
                 .entries())
         .isEmpty();
   }
@@ -615,16 +614,16 @@ class TaskLifePostgresTest {
     }
     db.submit(ingest, many);
     db.execute("update escapement.task set slot = 7");
-    Page horizon =
-        released(worker)
+    Horizon horizon =
+        worker
+            .discovery()
             .horizon(
                 "default",
                 List.of(7),
                 new WorkFilter(Set.copyOf(KINDS), null),
+                Instant.EPOCH,
                 base.plusSeconds(60),
-                20,
-                false,
-                Set.of());
+                20);
     assertThat(horizon.entries()).hasSize(20);
     assertThat(horizon.completeUntil()).isBefore(base.plusMillis(20));
   }

@@ -82,7 +82,7 @@ class TimerCountsPostgresTest {
             case 4 -> "select cancel('/s', " + id + ")";
             case 5, 6 -> "select reschedule_request('/s', " + id + ", " + due + ")";
             case 7 -> "select quarantine(task) from requests where event_id = " + id;
-            case 8 -> "select claim_due(random()::text, 'default', null, null, 1)";
+            case 8 -> "select claim_next(random()::text, 'default', 1)";
             default -> "select fold()";
           });
       differences = sql.run(DIFFERENCES);

@@ -468,8 +468,8 @@ class RelayKafkaTest {
           .execute(
               """
               select escapement.submit('/s', gen_random_uuid()::text, 'acme', 'open', '{}');
-              select escapement.complete(array[task_id], array[attempt], array[$r$%s$r$::bytea])
-              from escapement.claim_due('me', 'default', null, null, 1)"""
+              select public.complete_tasks(array[task_id], array[attempt], array[$r$%s$r$::bytea])
+              from public.claim_next('me', 'default', 1)"""
                   .formatted(result));
     }
     Awaitility.await()

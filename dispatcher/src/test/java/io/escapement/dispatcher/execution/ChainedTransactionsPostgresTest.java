@@ -167,7 +167,7 @@ class ChainedTransactionsPostgresTest {
   /** Completes a task; returns whether its transaction was open already. */
   private boolean beganEarly(HandlerSession session, String kind, Instant claimedAt) {
     long task =
-        f.db.number("select task_id from escapement.claim_due('w', 'default', null, null, 1)");
+        f.db.number("select task_id from public.claim_next('w', 'default', 1)");
     Instant before = f.ledger.clock();
     List<Instant> began = new ArrayList<>();
     f.ledger

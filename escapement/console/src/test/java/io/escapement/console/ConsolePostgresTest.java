@@ -88,7 +88,7 @@ class ConsolePostgresTest {
         select o.* from (
             select array_agg(task_id) as tasks, array_agg(attempt) as attempts,
               array_agg('TIMEOUT'::text) as seen, array_agg('no answer within 30 seconds'::text) as details
-            from escapement.claim_due('gateway', 'default', null, null, 10, '{fax}')) c
+            from public.claim_next('gateway', 'default', 10, null, '{fax}')) c
           cross join lateral escapement.observe(c.tasks, c.attempts, c.seen, p_details => c.details) o""");
     console = open(db.config(), "127.0.0.1:0", null, "");
   }
@@ -213,8 +213,8 @@ class ConsolePostgresTest {
         """
         select escapement.define_kind('quote', 'quotes');
         select escapement.submit('/quotes', 'q', 'acme', 'quote', '{}');
-        select escapement.complete(array[task_id], array[attempt], array['"<b>cheap"'::bytea])
-        from escapement.claim_due('me', 'quotes', null, null, 1)""");
+        select public.complete_tasks(array[task_id], array[attempt], array['"<b>cheap"'::bytea])
+        from public.claim_next('me', 'quotes', 1)""");
     String link =
         "/result?task=" + db.number("select id from escapement.task where kind = 'quote'");
     assertThat(get("/request?source=/quotes&id=q").body()).contains(link).doesNotContain("cheap");
@@ -237,7 +237,7 @@ class ConsolePostgresTest {
         select o.* from (
             select array_agg(task_id) as tasks, array_agg(attempt) as attempts,
               array_agg('TIMEOUT'::text) as seen, array_agg(%1$s::text) as details
-            from escapement.claim_due(%1$s, 'default', null, null, 10, '{fax}')) c
+            from public.claim_next(%1$s, 'default', 10, null, '{fax}')) c
           cross join lateral escapement.observe(c.tasks, c.attempts, c.seen, p_details => c.details) o;
         select escapement.define_schedule(%1$s, %1$s, 'work', p_tenant => %1$s, p_every => '1 hour');
         select escapement.pause_schedule(%1$s, %1$s, %1$s);

@@ -33,7 +33,7 @@ class SettingPagesPostgresTest {
     console.run(
         """
         select decide_enqueued(null, false, 10);
-        select complete(array[task_id], array[attempt]) from claim_due('w', 'default', null, null, 1)""");
+        select complete_tasks(array[task_id], array[attempt]) from claim_next('w', 'default', 1)""");
     assertThat(console.get("/schedules")).contains("0 3 * * * UTC", ">Done<", ">Pause<");
     assertThat(change("PAUSE")).isEqualTo("Schedule nightly: paused");
     assertThat(console.get("/schedules")).contains(">Resume<").doesNotContain(">Pause<");
@@ -66,7 +66,7 @@ class SettingPagesPostgresTest {
     console.run(
         """
         select submit('/shop', n::text, 'north', 'work', '{}') from generate_series(1, 3) n;
-        select claim_due('w', 'default', null, null, 3)""");
+        select claim_next('w', 'default', 3)""");
     assertThat(console.get("/limits"))
         .contains("2 of 2 running", "30 per hour", "2 of 5 used", ">Reached<");
     assertThat(console.submit("/limit", work + "&concurrency=99999"))

@@ -35,7 +35,7 @@ class TaskPagesPostgresTest {
           ('failed', 'once', 'POISONED'), ('parked', 'call', 'TIMEOUT'), ('done', 'print', 'COMPLETED'))
           f(id, kind, seen);
         select submit('/office', id, 'south', kind, '{"pages":[1,2]}') from fate;
-        select count(*) from claim('w', null, array(select id from task where tenant = 'south'));
+        select count(*) from claim_tasks('w', array(select id from task where tenant = 'south'));
         update task set claimed_at = claimed_at - interval '3 min' where state = 'CLAIMED';
         select observe(array[r.task], '{1}', array[f.seen], p_details => array['%s'])
         from fate f join requests r on r.event_id = f.id where f.seen is not null"""
@@ -202,7 +202,7 @@ class TaskPagesPostgresTest {
     console.run(
         """
         select observe(array[task_id], array[attempt], '{POISONED}')
-        from claim_due('w', 'default', null, null, 1)""");
+        from claim_next('w', 'default', 1)""");
     assertThat(console.submit("/tasks", form)).contains("not changed");
     assertThat(idsOf("/tasks?state=quarantined")).containsExactly("quarantined");
   }

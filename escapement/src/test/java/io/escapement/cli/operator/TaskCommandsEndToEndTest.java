@@ -139,9 +139,9 @@ class TaskCommandsEndToEndTest {
     db.execute(
         """
         select escapement.submit('/shop', 'done', 'north', 'invoice.send', '{"to":"anna"}');
-        select escapement.complete(array[task_id], array[attempt],
+        select public.complete_tasks(array[task_id], array[attempt],
           array[(chr(27) || '[2Jsent' || repeat('.', 20000) || 'end')::bytea])
-        from escapement.claim_due('me', 'default', null, null, 1)""");
+        from public.claim_next('me', 'default', 1)""");
     String seen = "select action from escapement.actions where result = 'SHOWN'";
     assertThat(run("show", "/shop", "done").out()).doesNotContain("anna", "2Jsent");
     assertThat(db.column(seen)).isEmpty();
@@ -321,7 +321,7 @@ class TaskCommandsEndToEndTest {
         select o.* from (
             select array_agg(task_id) as tasks, array_agg(attempt) as attempts,
               array_agg('POISONED'::text) as seen, array_agg(%s) as details
-            from escapement.claim_due('worker', 'default', null, null, 10)) c
+            from public.claim_next('worker', 'default', 10)) c
           cross join lateral escapement.observe(c.tasks, c.attempts, c.seen, p_details => c.details) o"""
             .formatted(detail));
   }

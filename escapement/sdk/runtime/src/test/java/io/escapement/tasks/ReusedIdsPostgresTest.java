@@ -64,7 +64,7 @@ class ReusedIdsPostgresTest {
     db = TestLedger.create();
     db.execute("select escapement.setup_application('reusing_shop', p_application => 'shop')");
     owner = db.connection();
-    sql("set search_path = escapement");
+    sql("set search_path = escapement, public");
     connection = LoginSession.connect(db, LOGIN);
     other = LoginSession.connect(db, LOGIN);
     JdbcTasks.builder("shop").build().kind(Remind.class).declare(connection);
@@ -150,7 +150,7 @@ class ReusedIdsPostgresTest {
     Future<?> second = inBackground(callerFirst ? () -> null : call);
     await().until(() -> second.isDone() || db.blockedSessions() == 1);
     try {
-      column(connection, "select escapement.complete('{" + task + "}', '{1}')");
+      column(connection, "select public.complete_tasks('{" + task + "}', '{1}')");
       connection.commit();
     } catch (SQLException refused) {
       assertThat(refused.getMessage()).contains("was cancelled");
@@ -289,7 +289,7 @@ class ReusedIdsPostgresTest {
       case REPLACED -> tasks.replace(new Remind(0), id(id));
       case RUNNING -> claim();
       case QUARANTINED -> sql("select observe('{" + claim() + "}', '{1}', '{POISONED}')");
-      case DONE, FORGOTTEN -> sql("select complete('{" + claim() + "}', '{1}')");
+      case DONE, FORGOTTEN -> sql("select complete_tasks('{" + claim() + "}', '{1}')");
     }
     connection.commit();
     if (earlier == Earlier.FORGOTTEN) {
@@ -299,7 +299,7 @@ class ReusedIdsPostgresTest {
 
   private static String claim() throws SQLException {
     String task = ofTasks("t.id", "true").getFirst();
-    assertThat(sql("select answer from claim('w', null, '{" + task + "}')"))
+    assertThat(sql("select answer from claim_tasks('w', '{" + task + "}')"))
         .containsExactly("CLAIMED");
     return task;
   }

@@ -455,7 +455,7 @@ class TasksPostgresTest {
     await().until(() -> waiting.getState() == Thread.State.TIMED_WAITING);
     column(
         owner,
-        "select escapement.complete('{%s}', '{1}', array['{\"id\":7}'::bytea])".formatted(task));
+        "select public.complete_tasks('{%s}', '{1}', array['{\"id\":7}'::bytea])".formatted(task));
 
     assertThat(wait.get()).contains(new Close(7));
     assertThat(tasks.awaitResult(Price.class, id, Close.class, Duration.ZERO))
@@ -563,7 +563,7 @@ class TasksPostgresTest {
     tasks.schedule(task, id(id));
     reach(Progress.DECIDED);
     String taskId = taskId(task.getClass());
-    assertThat(column(owner, "select answer from escapement.claim('w', null, '{" + taskId + "}')"))
+    assertThat(column(owner, "select answer from public.claim_tasks('w', '{" + taskId + "}')"))
         .containsExactly("CLAIMED");
     return taskId;
   }

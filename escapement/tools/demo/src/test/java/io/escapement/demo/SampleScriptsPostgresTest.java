@@ -30,7 +30,7 @@ class SampleScriptsPostgresTest {
         select define_kind(k, p_channels => array[channel]) from sent;
         select define_schedule('/demo/shop', k, k, p_every => '1 day'),
           submit('/demo/shop', k, 'north', k, '{}') from sent;
-        select count(*) from claim('w', null, array(select id from task));
+        select count(*) from claim_tasks('w', array(select id from task));
         select observe(array[t.id], '{1}', array[s.seen]) from task t join sent s on s.k = t.kind""");
   }
 
