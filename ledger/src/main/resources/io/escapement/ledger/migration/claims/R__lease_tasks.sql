@@ -120,7 +120,7 @@ begin
              case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action
                   when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'
                   else 'SEND' end as action
-      from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+      from task t join channel c on c.name = t.channel, lateral (select * from kind where name = t.kind offset 0) k,
         task_obstacle(t, k, c, p_kinds, p_channels, p_pauses, p_max_lost, now()) o
       where t.id = any(v_allowed) and o.obstacle is null
       order by t.id for update of t skip locked
@@ -160,7 +160,8 @@ begin
            -- A lost OPAQUE call is parked. A lost QUERYABLE one needs a try for its query too.
            case when o.obstacle = 'SUSPECT' then case c.contract
              when 'OPAQUE' then 0 when 'QUERYABLE' then (t.tries_left - 1) / 2 else t.tries_left - 1 end end
-    from task t left join kind k on k.name = t.kind left join channel c on c.name = t.channel,
+    from task t left join lateral (select * from kind where name = t.kind offset 0) k on true
+      left join channel c on c.name = t.channel,
       lateral (select * from task_obstacle(t, k, c, p_kinds, p_channels, p_pauses, p_max_lost, now()) offset 0) o
     where t.id = any(p_tasks) and t.lease_owner is distinct from p_owner
     order by t.id
