@@ -175,7 +175,8 @@ create or replace function escapement.wake_stored_lanes() returns trigger
 language plpgsql security definer set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   update stored_lane set turn = clock_timestamp() where ctid = any(array(
-    select ctid from stored_lane where tenant = old.name and turn > now() for update skip locked));
+    -- With "is true", the other index is not used.
+    select ctid from stored_lane where tenant = old.name and (turn > now()) is true for update skip locked));
   return null;
 end $$;
 create or replace trigger tenant_limit_changed after update or delete on escapement.dispatch_limit
