@@ -150,16 +150,14 @@ begin
   end if;
 
   select coalesce(array_agg(u.task) filter (where u.ordinal <= (v_limit + 1) / 2), '{}'),
-         min((u.task).due_at) filter (where (u.task).last or u.ordinal > (v_limit + 1) / 2)
+         min((u.task).due_at) filter (where u.ordinal > (v_limit + 1) / 2)
     into v_leases, v_leases_until
-  from (select (t.id, t.tenant, s.slot, t.lease_until, t.nth, t.nth = p_per_slot)::waiting_task,
+  from (select (t.id, t.tenant, t.slot, t.lease_until, 1, false)::waiting_task,
                row_number() over (order by t.lease_until)
-        from unnest(p_slots) s(slot) cross join lateral (
-          select t.id, t.tenant, t.lease_until, row_number() over (order by t.lease_until) as nth
-          from task t
-          where t.queue = p_queue and t.slot = s.slot and t.state = 'CLAIMED'
-            and t.lease_until between p_from and p_until and t.kind <> all(v_denied)
-          order by t.lease_until limit p_per_slot) t) u(task, ordinal);
+        from task t
+        where t.queue = p_queue and t.slot = any(p_slots) and t.state = 'CLAIMED'
+          and t.lease_until between p_from and p_until and t.kind <> all(v_denied)
+        order by t.lease_until limit (v_limit + 1) / 2 + 1) u(task, ordinal);
 
   if v_skips or p_by_lane then
     select r.tasks, r.complete_until, r.next_after into v_waiting, v_until, v_after
