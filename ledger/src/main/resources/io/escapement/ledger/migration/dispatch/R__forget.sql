@@ -109,7 +109,8 @@ begin
     select unnest(retried || array(select generate_series(first_task, first_task + task_count - 1)))
     from intent where id = any(v_ids));
   delete from attempt where task_id = any(v_tasks);
-  delete from effect where task_id = any(v_tasks);
+  -- For an empty array, the planner may read any partial index whole.
+  delete from effect where task_id = any(v_tasks) and v_tasks <> '{}';
   delete from keyed_task where task_id = any(v_tasks);
   with gone as (delete from task where id = any(v_tasks) returning state)
   insert into release_slip (state, tasks, bytes)
