@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import static java.util.Comparator.comparing;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -125,7 +126,7 @@ class CompletionPathsPostgresTest {
   void allPathsLeaveTheSameRows() throws SQLException {
     LOG.info("-Dledger.seed={}", SEED);
     compare(SEED);
-    assertThat(paths).containsExactly("complete", "mark one", "observe");
+    assertThat(paths).containsExactly("complete", "mark", "mark one", "observe");
   }
 
   @Tag("long")
@@ -181,7 +182,14 @@ class CompletionPathsPostgresTest {
             .formatted(keys, array(batch, r -> "'COMPLETED'"), effects);
     Result observed = call("observe", observe);
     List<Result> marked = new ArrayList<>();
-    marked.add(call("complete", "select 'ok' from complete_tasks(" + keys + ", " + effects + ")"));
+    marked.add(call("complete", "select 'ok' from complete(" + keys + ", " + effects + ")"));
+    // A finalization writes its events in the order of the tasks' ids.
+    List<Report> byId = batch.stream().sorted(comparing(r -> Long.valueOf(r.task()))).toList();
+    if (batch.equals(byId)) {
+      marked.add(call("mark", "select 'ok' from complete_tasks(" + keys + ", " + effects + ")"));
+    } else {
+      compare(byId, name + " by id");
+    }
     if (batch.size() == 1) {
       Report one = batch.getFirst();
       marked.add(

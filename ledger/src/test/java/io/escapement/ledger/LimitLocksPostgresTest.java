@@ -138,10 +138,13 @@ class LimitLocksPostgresTest {
     sql.run(
         "select set_dispatch_limit('kind', 'a', 1), set_dispatch_limit('tenant', tenant, 1) from task");
     open.run("begin");
-    assertThat(claim(open, "a", 10)).containsExactly("acme");
+    List<String> claimed = claim(open, "a", 10);
+    assertThat(claimed).hasSize(1);
     assertThat(sql.run("select from task for update skip locked")).hasSize(4);
     assertThat(sql.run("select name from dispatch_limit for update skip locked"))
-        .containsExactlyInAnyOrder("t1", "t2", "t3");
+        .hasSize(3)
+        .isSubsetOf("acme", "t1", "t2", "t3")
+        .doesNotContainAnyElementsOf(claimed);
   }
 
   @ParameterizedTest

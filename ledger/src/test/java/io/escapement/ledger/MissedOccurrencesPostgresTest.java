@@ -280,6 +280,7 @@ class MissedOccurrencesPostgresTest {
   private List<String> start() {
     return at.run(
         """
+        select advance_keys(100);
         select substring(event_id from 'T(..:..)')
         from claim_next(gen_random_uuid()::text, 'default', 10) order by 1""");
   }

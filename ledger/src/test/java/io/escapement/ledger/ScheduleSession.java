@@ -61,6 +61,7 @@ final class ScheduleSession implements AutoCloseable {
   void work() {
     run(
         """
+        select advance_keys(1000);
         select o.state from claim_next(gen_random_uuid()::text, 'default', 1000) c,
           observe(array[c.task_id], array[c.attempt], '{COMPLETED}', p_effects => '{x}') o""");
   }
