@@ -136,9 +136,10 @@ class DiscoveryPlanPostgresTest {
         buffers("select", horizon(SLOTS, ALL_KINDS, "now() - interval '1 day'", false)));
     buffers.put("reclaim", buffers("select", "reclaim('default', " + SLOTS + ", 500)"));
     buffers.put("lanes_of", buffers("select", "lanes_of(" + DUE + ")"));
-    String claim = "claim('w', null, " + DUE + ")";
+    String claim = "claim_tasks('w', " + DUE + ")";
     String claimed = "select count(*) from " + claim;
     buffers.put("claim", buffers("select", claim));
+    buffers.put("repeated claim", buffers(claimed, "internal_repeat_claim('w', 'default', 1000)"));
     buffers.put("renew", buffers(claimed, "renew(" + DUE + ", " + FIRST_ATTEMPTS + ")"));
     for (String seen : new String[] {"COMPLETED", "FAILED"}) {
       String observe =
@@ -152,6 +153,12 @@ class DiscoveryPlanPostgresTest {
   private void search(Map<String, Long> buffers, String name, String before, String kinds) {
     String ahead = "now() + interval '1 minute'";
     Map<String, String> calls = new LinkedHashMap<>();
+    calls.put("search", "claim_next('w', 'default', 1, " + kinds + ", '{local}')");
+    calls.put("fetch", "worker_fetch('w', 'default', 1, " + kinds + ")");
+    calls.put(
+        "timers",
+        "internal_timers('default', %s, %s, '{local}', now(), %s, 10)"
+            .formatted(SLOTS, kinds, ahead));
     calls.put("horizon", horizon(SLOTS, kinds, ahead, false));
     calls.put("horizon by lane", horizon(SLOTS, kinds, ahead, true));
     calls.put("takeover", horizon(HALF, kinds, "now() - interval '2 seconds'", false));

@@ -23,11 +23,12 @@ class DispatchPlanPostgresTest {
       """
       select lanes_of(:tasks)
       select internal_has_rate(:tasks)
-      select claim('w', null, :tasks[1:5])
-      select claim('other', null, :tasks[1:5])
+      select internal_claim('w', 'w', 'default', null, null, '{}', '(2,,,,,,,)', null, false, :tasks[1:2])
+      select claim_tasks('w', :tasks[1:5])
+      select claim_tasks('other', :tasks[1:5])
       select repeat_claim('w', :tasks)
       select renew(:tasks[1:2], '{1,9}')
-      do $$ begin perform complete(:tasks[1:1], '{9}'); exception when sqlstate 'ES003' then end $$
+      do $$ begin perform complete_tasks(:tasks[1:1], '{9}'); exception when sqlstate 'ES003' then end $$
       select internal_mark(:tasks[1:1], '{1}', null, null, null, null)
       select internal_mark_one(:tasks[2], 1, null, null, now(), null)
       select internal_finalize_marks(:tasks[1:1])
@@ -82,7 +83,7 @@ class DispatchPlanPostgresTest {
 
   private void finish(String tasks) {
     sql.run(
-        "select complete(array_agg(task_id), array_agg(attempt)) from claim('w', null, %s) having count(*) > 0"
+        "select complete_tasks(array_agg(task_id), array_agg(attempt)) from claim_tasks('w', %s) having count(*) > 0"
             .formatted(tasks));
   }
 }

@@ -47,7 +47,7 @@ class GrowingLedgerPlanPostgresTest {
   private static final EmbeddedDatabase SERVER =
       MigratedServer.start(Map.of("autovacuum", "off", "track_functions", "pl"));
 
-  @AutoClose private final TestLedger db = TestLedger.createOn(SERVER);
+  @AutoClose private final TestLedger db = TestLedger.createOn(SERVER).withClaims();
   @AutoClose private final OwnerSession owner = new OwnerSession(db);
   @AutoClose private final OwnerSession oldSnapshot = new OwnerSession(db);
   private final Map<OwnerSession, List<String>> sessions = new LinkedHashMap<>();

@@ -22,6 +22,9 @@ class KeyPlanPostgresTest {
           "select horizon('default', array(select generate_series(0, 255)), null, 'infinity', 10)",
           "select horizon('default', array(select generate_series(0, 255)), null, 'infinity', 10,"
               + " p_by_lane => true)",
+          "select internal_timers('default', array(select generate_series(0, 255)), null, null, '-infinity', 'infinity', 10)",
+          "select claim_next('w', 'default', 10)",
+          "select worker_fetch('w', 'default', 10)",
           "select claim_due('w', 'default', null, null, 10)",
           "select reclaim('default', array(select generate_series(0, 255)), 10)",
           "select history('/s', 'next')",

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 class LimitPlanPostgresTest {
 
   private static final int BACKLOG = Integer.getInteger("ledger.timers", 20_000);
+  private static final int LANES_OF_A_CURSOR = 32;
   private static final String SLOTS = "array(select generate_series(0, 255))";
 
   @AutoClose private final TestLedger db = TestLedger.create();
@@ -27,7 +28,7 @@ class LimitPlanPostgresTest {
     sql.run(
         """
         select define_channel('slow', 'TRANSACTIONAL'), define_kind('slow', 'default', '{slow}');
-        select submit('/plan', 'first', 'slow', 'slow', 'x'), claim_due('w', 'default', null, null, 1);
+        select submit('/plan', 'first', 'slow', 'slow', 'x'), claim_next('w', 'default', 1);
         select submit('/plan', 'other', 'other', 'work', 'x');
         insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
           tries_left)
@@ -45,6 +46,8 @@ class LimitPlanPostgresTest {
       for (String call :
           List.of(
               horizon,
+              "claim_next('w', 'default', 100, '{slow}')",
+              "worker_fetch('w', 'default', 100, '{slow}')",
               "claim_due('w', 'default', null, '{slow}', 100)",
               "lane_tasks('default', " + SLOTS + ", '(,slow,slow)', '{}', now(), 100, '')",
               "lane_tasks('default', " + SLOTS + ", '(slow,slow,slow)', '{}', now(), 100, '')",
@@ -81,7 +84,7 @@ class LimitPlanPostgresTest {
         select set_dispatch_limit('kind', 'work', 1)""");
     // Each new waiter is written to the limit's row.
     String claim =
-        "select claim('w', null, array(select id from task), p_waiter => random()::text)";
+        "select claim_tasks('w', array(select id from task), p_waiter => random()::text)";
     try (OwnerSession old = new OwnerSession(db)) {
       old.run("begin isolation level repeatable read; select count(*) from kind");
       for (int claims = 0; sql.number("select era from limit_use") < 2; claims++) {
@@ -93,21 +96,22 @@ class LimitPlanPostgresTest {
   }
 
   @Test
-  void aClaimReadsOnlyTheLimitsOfItsTasks() {
-    limitTenants(1, 200);
-    for (String queue : List.of("empty", "default")) {
-      String claim = "select claim_due('w', '" + queue + "', null, null, 1)";
-      assertThat(sql.rowsRead(claim, "limit_use")).as(queue).isLessThan(10);
-    }
+  void aClaimReadsOnlyTheLimitsOfItsLanes() {
+    limitTenants(1, 500);
+    assertThat(sql.rowsRead("select claim_next('w', 'empty', 1)", "limit_use")).isZero();
+    // The first claims read the limit of each lane that they store.
+    String claim = "select claim_next('w', 'default', 1, p_resume => true)";
+    sql.run(claim + ";" + claim);
+    assertThat(sql.rowsRead(claim, "limit_use")).isLessThan(4 * LANES_OF_A_CURSOR);
   }
 
   /** A claim is quadratic if it unpacks an array of all its tasks for each limit. */
   @Test
   void theStepsOfAClaimAreLinearInItsLimitedTenants() throws SQLException {
-    limitTenants(1, 20);
-    long few = rowsOfAllPlans("select escapement.claim_due('few', 'default', null, null, 1000)");
-    limitTenants(21, 220);
-    assertThat(rowsOfAllPlans("select escapement.claim_due('many', 'default', null, null, 1000)"))
+    limitTenants(1, 50); // so that both claims store lanes
+    long few = rowsOfAllPlans("select public.claim_next('few', 'default', 1000)");
+    limitTenants(51, 550);
+    assertThat(rowsOfAllPlans("select public.claim_next('many', 'default', 1000)"))
         .isBetween(few + 1, 12 * few);
   }
 
@@ -116,10 +120,10 @@ class LimitPlanPostgresTest {
     sql.run(
         """
         select submit('/plan', n::text, 'other', 'work', 'x') from generate_series(1, 50) n;
-        select claim_due('w', 'default', null, null, 50);
+        select claim_next('w', 'default', 50);
         select submit('/plan', 'a' || n, 'acme', 'work', 'x') from generate_series(1, 3) n;
         select set_dispatch_limit('tenant', 'acme', 5)""");
-    String claim = "select claim_due('w', 'default', null, null, 1)";
+    String claim = "select claim_next('w', 'default', 1)";
     assertThat(sql.rowsRead(claim + ";" + claim, "task_leased")).isPositive();
     assertThat(sql.rowsRead(claim, "task_leased")).isZero();
   }
@@ -130,17 +134,18 @@ class LimitPlanPostgresTest {
         "select sum(pg_stat_get_xact_numscans(oid)) from pg_class where relname ~ '^(dispatch_limit|limit_)'";
     sql.run("select submit('/plan', n::text, 'acme', 'work', 'x') from generate_series(1, 10) n");
     long before = sql.number("begin; " + scans);
-    sql.run("select claim('w', null, array(select id from task))");
+    sql.run("select claim_tasks('w', array(select id from task))");
     assertThat(sql.number(scans + "; commit") - before).isEqualTo(1);
   }
 
-  /** Gives each tenant a task and a permit. */
+  /** Gives each tenant a task and a permit. The limits need not count earlier claims. */
   private void limitTenants(int first, int last) {
     sql.run(
         """
         select submit('/plan', n::text, 't' || n, 'work', 'x'), set_dispatch_limit('tenant', 't' || n, 1)
         from generate_series(%d, %d) n"""
             .formatted(first, last));
+    sql.run("update limit_use set counted_at = now(), earlier_claims = '{}'");
   }
 
   /** The rows that the plan nodes of all nested statements return or filter out. */

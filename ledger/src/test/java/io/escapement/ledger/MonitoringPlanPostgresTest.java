@@ -29,7 +29,7 @@ class MonitoringPlanPostgresTest {
           "select * from backlog_by_kind",
           "select * from backlog_by_age",
           "select * from task_counts",
-          "select * from horizon('default', array(select generate_series(0, 255)), '{work,k1}', now(), 16, '{local}')");
+          "select * from internal_timers('default', array(select generate_series(0, 255)), '{work,k1}', '{local}', now(), 'infinity', 16)");
 
   /** Not shared: a transaction in any database of a server keeps dead rows, which cost buffers. */
   @AutoClose private static final EmbeddedDatabase SERVER = MigratedServer.start();

@@ -84,7 +84,9 @@ class PlanPostgresTest {
   @Test
   void anEmptyClaimTouchesAHandfulOfBuffersHoweverMuchWaits() throws SQLException {
     useFilledLedger();
-    String claim = "select * from escapement.claim_due('w', 'default', '{7}', null, 10)";
+    statement.execute("update escapement.task set due_at = now() + '2 hours' where tenant = 'big'");
+    statement.execute("vacuum analyze escapement.task");
+    String claim = "select * from claim_next('w', 'default', 10)";
     useOften(claim);
     assertThat(buffers(claim)).isLessThan(25);
     // The control: the clock that is read row by row.
@@ -99,7 +101,7 @@ class PlanPostgresTest {
   @Test
   void whatIsPausedIsPassedOverAndNotRead() throws SQLException {
     useFilledLedger();
-    String all = "select * from escapement.claim_due('w', 'default', null, null, 100)";
+    String all = "select * from claim_next('w', 'default', 100, p_resume => true)";
     // Everything that is due is paused.
     statement.execute("select escapement.set_tenant('big')");
     statement.execute("select escapement.pause('tenant', 'big')");
@@ -236,8 +238,7 @@ class PlanPostgresTest {
         List.of(
             "select * from escapement.submit('/plan', 'new', 'acme', 'work', 'x')",
             "select * from escapement.submit('/plan', 'new', 'acme', 'work', 'x')",
-            "select * from escapement.claim('p1', '{work}',"
-                + " array(select max(id) from escapement.task))",
+            "select * from claim_tasks('p1'," + " array(select max(id) from escapement.task))",
             "select * from escapement.claimed_by('p1', array(select max(id) from escapement.task))",
             "select * from escapement.renew(array(select max(id) from escapement.task), '{1}')",
             "select escapement.fence((select max(id) from escapement.task), 1)",
@@ -247,6 +248,10 @@ class PlanPostgresTest {
             "select escapement.internal_finalize_marks(array(select max(id) from escapement.task))",
             "select escapement.internal_sweep_marks(now())",
             "select escapement.outcome((select max(id) from escapement.task), 1)",
+            "select * from claim_next('p2', 'default', 10, '{work}')",
+            "select escapement.worker_finish(token) from escapement.worker_fetch('p3', 'default', 2)",
+            "select * from escapement.worker_fetch('p3', 'default', 2)",
+            "select * from escapement.internal_timers('default', '{7,9}', '{work}', null, now(), now() + '1 min', 100)",
             "select * from escapement.claim_due('p2', 'default', '{9}', '{work}', 10)",
             "select * from escapement.horizon('default', '{7,9}', '{work}', now(), 100)",
             "select * from escapement.reclaim('default', '{7,9}', 100)",

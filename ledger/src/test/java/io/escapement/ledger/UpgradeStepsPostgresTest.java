@@ -62,6 +62,21 @@ class UpgradeStepsPostgresTest {
       select fire_schedules(9), decide_enqueued(null, false, 9), advance_keys(9), forget(9);
       select 'worked'""";
 
+  /** How the dispatchers and workers of format 4 run a task. */
+  private static final String CLAIMS =
+      """
+      select define_kind('next', 'next');
+      select submit('/step', id, 'step', 'next', 'x') from unnest('{c,d}'::text[]) id;
+      select internal_mark_one(c.task_id, 1, null, null, now(), null)
+      from internal_due_lanes('next', null, null, '-infinity', '') l,
+        internal_claim_next('next', 'me', 'next', null, null, '{}', null, '{}', 1, '{}', '{}',
+          array[l.tenant], array[l.kind], array[l.channel], '{0}', '{}', '{}') c
+      where l.tenant is not null and c.answer = 'CLAIMED';
+      select internal_finalize_marks(internal_tasks_of_claim('next', 'next', 0));
+      select worker_finish(token) from worker_fetch('me', 'next');
+      select worker_fetch('me', 'next');
+      select state from requests where kind = 'next'""";
+
   @BeforeEach
   void createRoles() {
     TestLedger.create().drop();
@@ -155,6 +170,9 @@ class UpgradeStepsPostgresTest {
     }
     if (release.compareTo(ReleasedLedger.FORMAT_3) >= 0) {
       assertThat(answers(sql, CHANGES)).as("after %s", step).containsExactly("worked");
+    }
+    if (release.compareTo(ReleasedLedger.FORMAT_4) >= 0) {
+      assertThat(answers(sql, CLAIMS)).as("after %s", step).containsExactly("DONE", "DONE");
     }
     sql.run("rollback");
   }

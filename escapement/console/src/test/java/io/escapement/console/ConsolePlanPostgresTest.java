@@ -33,7 +33,7 @@ class ConsolePlanPostgresTest {
   @AutoClose
   private static final EmbeddedDatabase SERVER = MigratedServer.start(Map.of("autovacuum", "off"));
 
-  private static final TestLedger DB = TestLedger.createOn(SERVER);
+  private static final TestLedger DB = TestLedger.createOn(SERVER).withClaims();
   @AutoClose private static final OwnerSession OWNER = new OwnerSession(DB);
 
   @BeforeAll

@@ -86,14 +86,15 @@ select redrive_all('ordered', null, null, 2) -- stored_command emptied:task_pkey
 select due_task('/s', 'due')
 select lanes_of(tasks('due', 'due2'))
 select internal_has_rate(tasks('due', 'waiter'))
-select claim('v', null, tasks('due', 'note', 'unsure', 'predecessor', 'record', 'record2', 'retried', 'expired', 'timer', 'running'), null, 0)
-select claim('v', null, tasks('waiter'), p_waiter => 'v')
-select claim('v', null, array[task('hourly/' || iso(last_at))]) from schedule where (source, name) = ('/s', 'hourly')
+select claim_tasks('v', tasks('due', 'note', 'unsure', 'predecessor', 'record', 'record2', 'retried', 'expired', 'timer', 'running'), 0)
+select claim_tasks('v', tasks('waiter'), p_waiter => 'v')
+select claim_tasks('v', array[task('hourly/' || iso(last_at))]) from schedule where (source, name) = ('/s', 'hourly')
+select expect(count(*) > 0) from internal_repeat_claim('w', 'default', 1000)
 select repeat_claim('w', tasks('running', 'late')) -- task_parked task_waiting
 select internal_tasks_of_claim('w', 'default', 1000)
 select internal_resume_records(array[record_key], 3) from task where id = task('record')
 select set_dispatch_limit('kind', 'limited', 3) -- task_leased
-select claim('v', null, tasks('waiter')) -- task_leased
+select claim_tasks('v', tasks('waiter')) -- task_leased
 
 -- Results
 select outcome(task('done'), 1), outcome(task('marked'), 1)
@@ -101,8 +102,8 @@ select known_claims(tasks('running', 'done'), '{1,1}', array[now(), now()])
 select renew(tasks('running', 'running2'), '{1,9}'), fence(task('running'), 1) -- emptied:task
 select internal_mark_one(task('running'), 1, null, null, now(), null)
 select internal_finalize_marks(tasks('running', 'done') || array(select generate_series(-40, -1)::bigint))
-select complete(tasks('running2', 'head'), '{1,1}')
-do $$ begin perform complete(tasks('permit'), '{9}'); exception when sqlstate 'ES003' then end $$
+select complete_tasks(tasks('running2', 'head'), '{1,1}')
+do $$ begin perform complete_tasks(tasks('permit'), '{9}'); exception when sqlstate 'ES003' then end $$
 select observe(tasks('permit'), '{1}', '{FAILED}')
 select observe(tasks('sent', 'late', 'done', 'lost'), '{1,1,1,1}', '{ACCEPTED,ACCEPTED,COMPLETED,COMPLETED}')
 select advance_keys(5)
@@ -111,12 +112,46 @@ select advance_keys(5)
 select reclaim('lost', '{7}', 3) -- small:task_lane
 select reclaim('default', slots(), 3) -- small:task_waiting
 select internal_sweep_marks(now())
-select forget(5, true) -- key_cursor_pkey refusal stored_command task_leased task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
+select forget(5, true) -- key_cursor_pkey worker_cursor refusal stored_command task_leased task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
 update retention set next_intent = task('done')
 select forget(5) -- key_cursor_pkey small:reused_id_age
-select forget(5) -- key_cursor_pkey refusal stored_command task_waiting emptied:keyed_task_blocking small:reused_id_age small:task_leased emptied:task_of_schedule none:task_parked small:task_quarantined
+select forget(5) -- key_cursor_pkey worker_cursor refusal stored_command task_waiting emptied:keyed_task_blocking small:reused_id_age small:task_leased emptied:task_of_schedule none:task_parked small:task_quarantined
 
--- Searches
+-- Claims after hints
+select expect(claim_from(hinted => tasks('due', 'timer') || 0::bigint) = 1)
+select expect(claim_from(hinted => tasks('due2', 'note', 'unsure', 'record', 'retried', 'expired', 'waiter')) > 0)
+select expect(claim_from(tenants => '{big}') > 0)
+select expect(claim_from(tenants => '{acme,full,idle}') > 0)
+
+-- Claims with a cursor
+select expect(claim_from(stored => true) > 0)
+select claim_from(stored => true, tenants => '{big}', ended => '{acme,big}')
+select claim_from(lanes => due_lane_of('acme', 'limited'))
+select claim_from(lanes => due_lane_of('', 'bulk') || due_lane_of('acme', 'work'))
+select expect(claim_from(lanes => array(select unnest(due_lane_of('t' || n, 'work')) from generate_series(1, 40) n) || due_lane_of('full', 'work'), tasks => 1) = 1)
+
+-- Claims of whole routes
+select expect(claim_from(lanes => due_lane_of('', 'work'), stored => true, tasks => 128) > 0)
+
+-- Claims under a tenant's limit
+select set_dispatch_limit('tenant', 'big', 1) -- task_leased
+select claim_from(stored => true) -- task_leased
+select claim_from(stored => true, ended => '{big}') -- task_leased
+select set_dispatch_limit('tenant', 'big', 2) -- task_leased
+
+-- Claims with a search
+select expect(count(*) = 2) from claim_next('v', 'default', 2, p_resume => true)
+select claim_next('v', 'default', 2, p_resume => true)
+select claim_next('v', 'default', 2, '{work}')
+select pause('tenant', 'big')
+select claim_next('v', 'default', 2, p_resume => true)
+
+-- Timers
+select internal_timers('default', slots(), null, null, now(), 'infinity', 2)
+insert into route values ('lost', 'work', 'local')
+select internal_timers('lost', slots(), '{work}', '{local,mail}', '-infinity', now(), 2)
+
+-- Searches of earlier releases
 select claim_due('v', 'default', null, null, 2)
 select horizon('default', slots(), null, now(), 2, p_limited => '{}')
 select horizon('lost', slots(), null, now(), 2, p_limited => '{}')
@@ -130,10 +165,10 @@ select pause('tenant', 'big')
 select claim_due('v', 'default', null, null, 2) -- budget_pkey key_slip_xact task_lane
 select unserved('default', '{work}', '{local}') -- budget_pkey task_lane
 
--- Lanes
+-- Lanes of earlier releases
 select lane_tasks('default', slots(), l::lane, '{}', now(), 2, '') from unnest(array['(,work,local)', '(acme,work,local)']) l
 select internal_due_lanes('default', null, null, '-infinity', '', 2, 5)
-select claim_next('acme', 'work'), claim_next('', 'work'), claim_next('acme', null), claim_next('acme', 'limited')
+select compat_claim_next('acme', 'work'), compat_claim_next('', 'work'), compat_claim_next('acme', null), compat_claim_next('acme', 'limited')
 
 -- Restricted dispatchers
 set local session authorization escapement_dispatcher
@@ -143,7 +178,11 @@ select lanes_of(tasks('due', 'denied'))
 select outcome(task('done'), 1)
 select internal_mark_one(task('owned'), 1, null, null, now(), null)
 select complete(tasks('running'), '{1}')
-select claim('v', null, tasks('due', 'denied'))
+select claim_tasks('v', tasks('due', 'denied'))
+select claim_from(hinted => tasks('due2', 'denied'), tenants => '{big}', stored => true)
+select claim_next('v', 'default', 2)
+select internal_repeat_claim('v', 'default', 1000)
+select internal_timers('default', slots(), null, null, now(), 'infinity', 2)
 select claim_due('v', 'default', null, null, 2)
 select horizon('default', slots(), null, now(), 2, p_limit => 5, p_limited => '{}')
 
@@ -151,6 +190,11 @@ select horizon('default', slots(), null, now(), 2, p_limit => 5, p_limited => '{
 select worker_heartbeat(token('running'))
 select worker_finish(token('running'))
 select count(*) from worker_fetch('v', 'default', 3, '{work,limited}') -- small:task_waiting
+select expect(state = 'DONE') from lock_task(task('running'))
+select expect(state = 'FAILED') from lock_task(task('expired'))
+select worker_finish(token('running2'))
+select count(*) from worker_fetch('v', 'default', 3, '{work,limited}')
+select expect(state = 'DONE') from lock_task(task('running2'))
 select count(*) from worker_fetch('v', 'default', 3)
 
 -- Schedules
@@ -160,7 +204,7 @@ update schedule set next_at = now() - interval '1 day', wake_at = now() - interv
 select fire_schedules(3)
 
 -- History
-select history('/s', id) from unnest('{follower,waiter,held,hourly}'::text[]) id -- attempt budget deferred enqueued intent intent_source keyed_task operator_action schedule task emptied:intent_identity emptied:refusal emptied:task_lane emptied:task_of_record_key none:task_parked emptied:task_route emptied:task_troubled_by_tenant
+select history('/s', id) from unnest('{follower,waiter,held,hourly}'::text[]) id -- attempt budget deferred enqueued intent intent_source keyed_task operator_action schedule task emptied:intent_identity emptied:refusal emptied:task_expiring emptied:task_lane emptied:task_leased emptied:task_of_record_key none:task_parked emptied:task_route emptied:task_troubled_by_tenant
 select * from requests where namespace = '/s' and event_id = 'running' -- emptied:intent_pkey
 select * from task_summaries where task = task('failed') -- emptied:intent_pkey
 
@@ -169,7 +213,7 @@ select activity('work')
 select audit(task('due'), task('due') + 20) -- deferred_pkey
 
 -- Monitoring
-select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_claimed task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity
+select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_leased task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity
 
 -- Views
 select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind

@@ -43,7 +43,27 @@ create function public.send_command(id text, type text, data json) returns text 
     '', '', now(), null, null, true);
 $$;
 
-create function public.claim_next(tenant text, kind text) returns bigint language sql as $$
+-- A claim without a search, by a dispatcher with two free handlers.
+create function public.claim_from(hinted bigint[] default '{}', tenants text[] default '{}',
+  lanes due_lane[] default '{}', stored boolean default false, ended text[] default '{}', tasks int default 2)
+returns bigint language sql as $$
+  select count((leased).task_id) from internal_claim('w', 'w', 'default', null, null, '{}',
+    (tasks, 2, null, null, null, null, null, null)::claim_room,
+    (lanes, stored, null, null, null, null, null, null, null, null, null, null)::claim_cursor, false,
+    hinted, tenants, array_fill(0::bigint, array[cardinality(tenants)]), ended);
+$$;
+
+-- The tenant '' stands for a whole route.
+create function public.due_lane_of(tenant text, kind text) returns due_lane[] language sql
+return array[(tenant, kind, 'local', '-infinity', null, 0, null, null)::due_lane];
+
+-- Fails if a call has not done what it is measured for.
+create function public.expect(done boolean) returns void language plpgsql as $$
+begin
+  assert done;
+end $$;
+
+create function public.compat_claim_next(tenant text, kind text) returns bigint language sql as $$
   select count(*) from internal_claim_next('w', 'w', 'default', null, null, '{}', null, '{}', 2, '{}', '{}',
     array[tenant, 'idle'], array[kind, kind], '{local,local}', '{0,0}', tasks('due'), '{}');
 $$;
@@ -75,9 +95,9 @@ begin
                ('other', '{owned}'), ('bulk', '{denied}')) k(kind, ids), unnest(ids::text[]) id;
   perform submit('/s', 'filler', 'full', 'work', 'x'), submit('/s', 'bulk', 'big', 'bulk', 'x'),
     submit('/s', 'timer', 'acme', 'work', 'x', null, now() + interval '2 days');
-  perform claim('w', null, tasks('running', 'running2', 'marked', 'lost', 'done', 'failed', 'retried', 'sent',
+  perform claim_tasks('w', tasks('running', 'running2', 'marked', 'lost', 'done', 'failed', 'retried', 'sent',
     'late', 'parked', 'unsure', 'head', 'permit', 'owned'));
-  perform complete(tasks('done'), '{1}'), internal_mark(tasks('marked'), '{1}', null, null, null, null),
+  perform complete_tasks(tasks('done'), '{1}'), internal_mark(tasks('marked'), '{1}', null, null, null, null),
     quarantine(task('quarantined')), admit_late('work', 'acme', 'deferred');
   perform transition(tasks('failed', 'retried', 'late', 'parked', 'unsure'),
     '{POISONED,LEASE_EXPIRED,LEASE_EXPIRED,LEASE_EXPIRED,TIMEOUT}');
@@ -103,6 +123,7 @@ begin
   update enqueued set enqueued_at = now() - interval '1 hour';
   perform enqueue('/s', 'undecided', 'work', 'x', 'acme'), fold();
   perform advance_keys(10);
+  insert into stored_lane values ('default', 'big', 'bulk', 'local', '-infinity', now(), 0);
   insert into reused_id values ('/s', 'reused', 'gone', '2000-01-01Z');
 end $$;
 
@@ -150,7 +171,9 @@ begin
   from added;
   insert into attempt (task_id, number, action, finished_at, outcome)
   select id, 1, 'RUN', past, 'COMPLETED' from added where attempt = 1 and sort <> 'lost';
-  insert into effect select id, 1, '' from added where sort = 'done';
+  insert into effect (task_id, attempt, bytes, queue, xact) select id, 1, '', queue, 3 from added where sort = 'done';
+  insert into stored_lane select 'default', name, 'bulk', 'local', past, future + step, 0 from n;
+  insert into worker_cursor (workers, expired_until) select md5(name)::uuid, past from n;
   insert into intent_source select '/s', id, id from added where sort = 'done';
   insert into task_end select past + n * interval '1 s', state, tenant, kind, array[id] from added
   where sort = 'done';
@@ -219,7 +242,7 @@ create procedure public.diversify(size int) language sql as $$
 $$;
 
 -- Adds the rows that a busy ledger leaves behind: former generations, heads, claims, refusals,
--- duplicates and minutes. The test rolls them back, so they are dead.
+-- duplicates, minutes and turns. The test rolls them back, so they are dead.
 create procedure public.add_former_rows(size int) language sql as $$
   insert into budget (tenant, era, max_tasks, max_bytes)
   select tenant, -n, 0, 0 from generate_series(1, size) n, unnest(array['', 'acme']) tenant;
@@ -238,6 +261,8 @@ create procedure public.add_former_rows(size int) language sql as $$
   insert into enqueued (source, event_id, tenant, kind, value)
   select '/s', 'undecided', 'acme', 'work', 'x' from generate_series(1, size);
   insert into backlog_sample select 'work', to_timestamp(n), 1 from generate_series(1, size) n;
+  insert into stored_lane select 'default', 'big', 'bulk', 'local', now(), to_timestamp(n), 0
+  from generate_series(1, size) n;
 $$;
 
 -- Makes a call with the planner settings of audit(), which is too slow to be called whole.

@@ -11,8 +11,8 @@ begin
   perform submit(source, n::text, 'acme', kind, 'x', key)
   from unnest('{ordered,ordered,latest,latest}'::text[]) with ordinality r(kind, n);
   for i in 1 .. 3 loop
-    perform complete(array[c.task_id], array[c.attempt])
-    from claim(gen_random_uuid()::text, null, array(select id from intent where namespace = source)) c
+    perform complete_tasks(array[c.task_id], array[c.attempt])
+    from claim_tasks(gen_random_uuid()::text, array(select id from intent where namespace = source)) c
     where c.answer = 'CLAIMED';
     done := done + found::int;
     perform advance_keys(10);
