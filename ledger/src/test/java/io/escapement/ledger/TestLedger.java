@@ -136,7 +136,7 @@ public class TestLedger implements AutoCloseable, AfterEachCallback {
   }
 
   /** Adds the functions of {@code claims.sql}, which {@link #create} has already. */
-  public TestLedger withClaims() {
+  TestLedger withClaims() {
     execute(script("claims.sql"));
     return this;
   }

@@ -33,11 +33,12 @@ class ConsolePlanPostgresTest {
   @AutoClose
   private static final EmbeddedDatabase SERVER = MigratedServer.start(Map.of("autovacuum", "off"));
 
-  private static final TestLedger DB = TestLedger.createOn(SERVER).withClaims();
+  private static final TestLedger DB = TestLedger.createOn(SERVER);
   @AutoClose private static final OwnerSession OWNER = new OwnerSession(DB);
 
   @BeforeAll
   static void growAnEmptiedLedger() {
+    OWNER.run(TestLedger.script("claims.sql"));
     OWNER.run(TestLedger.script("plans/growing_ledger.sql"));
     OWNER.run("begin; call seed(); call grow(3); rollback");
     OWNER.run("vacuum (analyze, truncate false)");
