@@ -117,7 +117,8 @@ begin
   p_tenants := '{}'; -- from here on, those whose stored lanes need not wait for their turn
   if c.stored then
     p_tenants := array(select tenant from unnest(v_lanes)
-                       union select name from dispatch_limit where scope = 'tenant' and name = any(p_ended));
+                       union select e from unnest(p_ended) e
+                       where exists (select from dispatch_limit where scope = 'tenant' and name = e offset 0));
   end if;
   v_lanes := v_lanes || c.lanes;
   if p_search then
