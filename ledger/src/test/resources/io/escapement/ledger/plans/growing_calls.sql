@@ -112,7 +112,7 @@ select advance_keys(5)
 select reclaim('lost', '{7}', 3) -- small:task_lane
 select reclaim('default', slots(), 3) -- small:task_waiting
 select internal_sweep_marks(now())
-select forget(5, true) -- key_cursor_pkey worker_cursor refusal stored_command task_leased task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
+select forget(5, true) -- key_cursor_pkey worker_cursor stored_lane_turn refusal stored_command task_leased task_quarantined task_waiting emptied:keyed_task_blocking small:reused_id_age emptied:task_of_record_key emptied:task_of_schedule none:task_parked
 update retention set next_intent = task('done')
 select forget(5) -- key_cursor_pkey small:reused_id_age
 select forget(5) -- key_cursor_pkey worker_cursor refusal stored_command task_waiting emptied:keyed_task_blocking small:reused_id_age small:task_leased emptied:task_of_schedule none:task_parked small:task_quarantined
