@@ -190,8 +190,7 @@ class SuspectsPostgresTest {
 
   /** A process claims all waiting tasks and dies. */
   private void crash() {
-    fixture.db.execute(
-        "select public.claim_tasks('dead', array(select id from escapement.task))");
+    fixture.db.execute("select public.claim_tasks('dead', array(select id from escapement.task))");
     fixture.db.expireLeases();
     fixture.db.execute(
         "select escapement.reclaim(queue, array(select generate_series(0, 255)), 10000)"

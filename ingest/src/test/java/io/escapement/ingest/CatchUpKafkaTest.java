@@ -154,9 +154,7 @@ class CatchUpKafkaTest {
 
   /** Claims what is due, and returns all that has started. */
   private List<String> claim() {
-    started.addAll(
-        sql.run(
-            "select event_id from claim_next(random()::text, 'default', 100)"));
+    started.addAll(sql.run("select event_id from claim_next(random()::text, 'default', 100)"));
     return started;
   }
 }

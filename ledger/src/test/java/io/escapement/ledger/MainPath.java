@@ -78,7 +78,9 @@ final class MainPath {
       says(
           task,
           "select task_id from escapement.internal_repeat_claim('w/1', 'default', 0) order by 1 limit 1");
-      rows("select escapement.internal_mark_one(%s, 1, null, null, pg_catalog.now(), null)".formatted(task));
+      rows(
+          "select escapement.internal_mark_one(%s, 1, null, null, pg_catalog.now(), null)"
+              .formatted(task));
       assertThat(rows("select escapement.internal_finalize_marks('{%s}')".formatted(task)))
           .isEmpty();
       says("COMPLETED", "select escapement.outcome(%s, 1)".formatted(task));

@@ -166,8 +166,7 @@ class ChainedTransactionsPostgresTest {
 
   /** Completes a task; returns whether its transaction was open already. */
   private boolean beganEarly(HandlerSession session, String kind, Instant claimedAt) {
-    long task =
-        f.db.number("select task_id from public.claim_next('w', 'default', 1)");
+    long task = f.db.number("select task_id from public.claim_next('w', 'default', 1)");
     Instant before = f.ledger.clock();
     List<Instant> began = new ArrayList<>();
     f.ledger
