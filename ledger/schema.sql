@@ -3015,14 +3015,14 @@ comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
-function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_waiter text, p_limit integer, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_refusal[])
+function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_waiter text, p_limit integer, p_stays_open boolean, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_refusal[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 01edfd21918c09f31bd6ea753f4888cd
+  body 827c3ba3cc16aac22edb44a6d3415f52
 comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
 from all its limits or from none. A task and its limits are locked only if all the limits seem to
 have room. So asking a full limit again locks and writes nothing.
@@ -4229,7 +4229,7 @@ function escapement.finalize_worker_marks(p_queue text, p_kinds text[], INOUT op
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 150ec34a5e2614fb765314fbd01f599d
+  body 228f634dfea64115b653241eb4c3327c
 comment Finalizes the marks that workers of a queue have made in open_xacts, or from next_xact on. Without
 these, it examines all claimed tasks. Returns them for the next call, and the tenants of the finalized
 tasks. It uses the planner settings of its caller.
@@ -4315,6 +4315,14 @@ comment Fires due schedules, at most p_limit, and skips locked ones. Returns the
 the microseconds until the next call has work: 0 if it may have work now, null if no schedule
 will become due.
 
+function escapement.first_expiry(p_queue text, p_kinds text[], p_from timestamp with time zone)
+  returns timestamp with time zone
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body fe1cbe19d8da68bfbb7732a9fe49a0e4
+comment The first time from p_from on at which a lease or a waiting task of some kinds has expired. It uses the
+planner settings of its caller.
+
 function escapement.first_follower(p_key uuid, p_head bigint)
   returns SETOF escapement.keyed_task
   language sql, stable, parallel unsafe
@@ -4376,7 +4384,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2b6143fc5ccbbfefca998797db71b757
+  body e601e5fe7759f4566cd3641625a6e2c1
 grant execute to escapement_dispatcher
 comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
 intent's acceptance and latest issued_at must be another hour older, so that a record that is
@@ -4595,7 +4603,7 @@ function escapement.horizon(p_queue text, p_slots integer[], p_kinds text[], p_u
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 0869903e8a903d79d493ce85884a4066
+  body 54600ad89cc12fce21201e98a40d98bd
 grant execute to escapement_dispatcher
 comment The tasks in some slots for which a worker must wake up by p_until. These are the waiting tasks
 that it can run (see serves()), by due time, and the claimed tasks, by the end of their lease. It
@@ -4690,7 +4698,7 @@ grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
 latest 10,000 of them, and returns how many.
 
-function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room, p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] DEFAULT '{}'::bigint[], p_tenants text[] DEFAULT '{}'::text[], p_since bigint[] DEFAULT '{}'::bigint[], p_ended text[] DEFAULT '{}'::text[], p_suspects boolean DEFAULT false)
+function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room, p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] DEFAULT '{}'::bigint[], p_tenants text[] DEFAULT '{}'::text[], p_since bigint[] DEFAULT '{}'::bigint[], p_ended text[] DEFAULT '{}'::text[], p_worker boolean DEFAULT false)
   returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal, backlog escapement.lane_backlog, progress escapement.claim_progress)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -4701,7 +4709,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 01146d1d398d398941ae792782713859
+  body 8bf4a96b67ac1bbd562265869a080410
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -4714,8 +4722,8 @@ read in the order of due times. In each row, one column is not null:
 It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tenants from p_since on,
 which is in microseconds since 1970. p_ended are tenants whose tasks have ended, so that their limits
 may have room. With p_search, it also searches for lanes. p_external are the channels of p_channels
-that are not transactional. A task that has lost its last lease is refused as SUSPECT, unless
-p_suspects lets suspects_to_lease() decide.
+that are not transactional. A task that has lost its last lease is refused as SUSPECT. For a
+p_worker, suspects_to_lease() then decides about it.
 
 function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
   returns SETOF escapement.claim_answer
@@ -5050,7 +5058,7 @@ function escapement.internal_timers(p_queue text, p_slots integer[], p_kinds tex
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9bc473886c1025d9a99d93024dc7cb6f
+  body 3dfd10b948e4270e57e36c727e74df44
 grant execute to escapement_dispatcher
 comment The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
 the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
@@ -5065,7 +5073,7 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 610377f187e8fe1c62ee5a7a6e068b06
+  body 1801c39d1de922a99f4ed4696f5dabb9
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
@@ -5412,13 +5420,13 @@ comment The lease of a claimed task, with the columns of the type task_lease. It
 Callers return it from a loop. Unlike "return query", that still works when a migration has
 appended an attribute to the type and not yet to this function.
 
-function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer)
+function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer, p_worker boolean DEFAULT false)
   returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal)
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body c2b8366b6c3e4f81ac7594a5077ada93
+  body 31a1650d7d0c7d89a35621d74a7aae4a
 comment Leases tasks that the login may claim; no other function does. Each existing task gets a row with
 either its lease or one of these reasons:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
@@ -5434,7 +5442,7 @@ either its lease or one of these reasons:
 
 p_waiter names the caller in all its calls, so that limits can keep a permit for it. Limits serve
 p_tasks in order. With p_limit, at most that many tasks are leased or settled, and the other tasks
-may get no row.
+may get no row. A p_worker, or a caller without p_waiter, may keep its transaction open.
 
 function escapement.leases_of(p_owner text, p_tasks bigint[])
   returns SETOF escapement.task_lease
@@ -7129,8 +7137,8 @@ function escapement.share_claim(f escapement.claim_filter, p_limited boolean, p_
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 33b914d8112d7dbf4fcc142119a50829
-comment Divides the room among lanes, and locks their first tasks. It passes over locked and expired tasks.
+  body 87934b899ba0808dd5fcd406abfdeace
+comment Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
 the lanes and the room that are left, and whether a lane could fill more of that room.
 
@@ -7577,7 +7585,7 @@ function escapement.wake_stored_lanes()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 532a4c07442bc10e6f012569b5df4855
+  body 2df329c1a5057c29ee9261bab8b4bbc0
 comment Ends the wait of a tenant's lanes when its limit changes.
 
 function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)

@@ -39,8 +39,7 @@ class ClaimLimitPostgresTest {
       DispatchLedger worker = db.dispatcher();
       List<Integer> sizes = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
-        List<ClaimAnswer> claimed =
-            claimDue(worker, "w/" + i, "default", WorkFilter.ANY, limit);
+        List<ClaimAnswer> claimed = claimDue(worker, "w/" + i, "default", WorkFilter.ANY, limit);
         assertThat(claimed).hasOnlyElementsOfType(ClaimAnswer.Claimed.class);
         sizes.add(claimed.size());
       }

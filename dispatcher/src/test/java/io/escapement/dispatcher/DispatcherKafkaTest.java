@@ -86,8 +86,7 @@ class DispatcherKafkaTest {
     Dispatcher dispatcher = startWithoutSweeps();
     await().until(() -> dispatcher.stats().slots() == 256);
     fixture.awaitState("DONE", 1);
-    Timer claims =
-        db.meters().get("escapement.ledger.call").tag("call", "internal_claim").timer();
+    Timer claims = db.meters().get("escapement.ledger.call").tag("call", "internal_claim").timer();
     long claimsBefore = claims.count();
     int timersBefore = dispatcher.stats().timers();
     try (Connection connection = db.connection();

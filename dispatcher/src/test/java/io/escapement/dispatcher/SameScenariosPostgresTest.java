@@ -23,8 +23,7 @@ class SameScenariosPostgresTest {
   }
 
   /**
-   * What is done before the start, and what must then hold. The tasks of the tenant "fail"
-   * fail.
+   * What is done before the start, and what must then hold. The tasks of the tenant "fail" fail.
    *
    * @param tasks the numbers of tasks by tenant and status in the end
    * @param check a condition on the table {@code run} of the attempts in their order
@@ -103,7 +102,10 @@ class SameScenariosPostgresTest {
               "PAUSED tenant b"),
           new Scenario(
               "lost leases",
-              "select add_tasks('a', 3);" + DIE + "select worker_fetch('dead', 'default', 0);" + DIE,
+              "select add_tasks('a', 3);"
+                  + DIE
+                  + "select worker_fetch('dead', 'default', 0);"
+                  + DIE,
               "a DONE 3",
               // After two in a row, they run one at a time.
               """
@@ -158,7 +160,8 @@ class SameScenariosPostgresTest {
     for (String statement : scenario.setUp().split(";")) {
       run(statement);
     }
-    run("select worker_fetch('dead', 'default', p_stop => true) where exists (select from process)");
+    run(
+        "select worker_fetch('dead', 'default', p_stop => true) where exists (select from process)");
     Runnable step = runner == Runner.WORKER ? this::work : startDispatcher();
 
     Callable<List<String>> tasks =
@@ -172,7 +175,8 @@ class SameScenariosPostgresTest {
         .untilAsserted(
             () -> {
               step.run();
-              assertThat(fixture.db.column("select id from escapement.task where state = 'CLAIMED'"))
+              assertThat(
+                      fixture.db.column("select id from escapement.task where state = 'CLAIMED'"))
                   .isEmpty();
               assertThat(fixture.db.column(PROBLEMS)).containsExactly(scenario.problems());
             });
@@ -198,7 +202,9 @@ class SameScenariosPostgresTest {
   /** Fetches and runs tasks until there is none. */
   private void work() {
     String fetch = "select tenant || ' ' || token from escapement.worker_fetch('w', 'default', 8)";
-    for (List<String> got = fixture.db.column(fetch); !got.isEmpty(); got = fixture.db.column(fetch)) {
+    for (List<String> got = fixture.db.column(fetch);
+        !got.isEmpty();
+        got = fixture.db.column(fetch)) {
       for (String task : got) {
         String[] parts = task.split(" ", -1);
         fixture.db.execute(
@@ -209,6 +215,7 @@ class SameScenariosPostgresTest {
   }
 
   private void run(String statements) {
-    fixture.db.execute("begin; set local search_path = escapement, public; " + statements + "; commit");
+    fixture.db.execute(
+        "begin; set local search_path = escapement, public; " + statements + "; commit");
   }
 }

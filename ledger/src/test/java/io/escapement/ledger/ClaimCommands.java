@@ -76,7 +76,8 @@ final class ClaimCommands {
       work.admit(batch);
       duo.compareRows();
     }
-    Caller caller = new Caller(null, model.kinds.get("local").queue(), new WorkFilter(LOCAL, LOCAL));
+    Caller caller =
+        new Caller(null, model.kinds.get("local").queue(), new WorkFilter(LOCAL, LOCAL));
     claim(caller, random.nextBoolean(), 3 + random.nextInt(3), true, random);
     // A task kills one worker after the other.
     for (int crashes = random.nextInt(4) == 0 ? 3 : 0; crashes > 0; crashes--) {
@@ -190,7 +191,9 @@ final class ClaimCommands {
 
     String owner = work.owner(caller.login);
     duo.rows.application.run(
-        newCursor ? "delete from worker_cursor" : "update worker_cursor set cursor.rewind_at = null");
+        newCursor
+            ? "delete from worker_cursor"
+            : "update worker_cursor set cursor.rewind_at = null");
     List<String> got =
         duo.rows.application.run(
             LedgerDuo.as(
@@ -212,7 +215,9 @@ final class ClaimCommands {
     assertThat(taken).as("isolated tasks").isLessThanOrEqualTo(1);
     model.coverage.reachIf(taken > 0 && isolated.size() > 1, Case.SUSPECT_ISOLATED);
     List<ModelTask> unwanted =
-        choice.due.stream().filter(t -> ModelClaims.lostLeases(t) > 0 && model.claims.unwanted(t)).toList();
+        choice.due.stream()
+            .filter(t -> ModelClaims.lostLeases(t) > 0 && model.claims.unwanted(t))
+            .toList();
     duo.agreeInAnyOrder(
         expect(caller, owner, choice, chosen).stream()
             .filter(words -> !words.contains(" SETTLED "))
@@ -220,7 +225,10 @@ final class ClaimCommands {
             .toList(),
         leased.stream().map(t -> t.label).toList());
     boolean isolates = taken > 0 || !isolated.stream().allMatch(model.limits::hasRoom);
-    choice.assertComplete(chosen, leased.size() == limit, behind(isolates ? isolated : List.of()).or(behind(unwanted)));
+    choice.assertComplete(
+        chosen,
+        leased.size() == limit,
+        behind(isolates ? isolated : List.of()).or(behind(unwanted)));
     if (first) {
       choice.assertFair(chosen, limit);
     }
@@ -229,7 +237,10 @@ final class ClaimCommands {
   /** Some suspects, and the tasks of the limits that keep a permit for them. */
   private Predicate<ModelTask> behind(List<ModelTask> suspects) {
     List<ModelLimits.Target> kept =
-        suspects.stream().flatMap(ModelLimits.Target::of).filter(model.limits.targets()::contains).toList();
+        suspects.stream()
+            .flatMap(ModelLimits.Target::of)
+            .filter(model.limits.targets()::contains)
+            .toList();
     return t -> suspects.contains(t) || ModelLimits.Target.of(t).anyMatch(kept::contains);
   }
 

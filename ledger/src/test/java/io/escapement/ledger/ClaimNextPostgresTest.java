@@ -50,7 +50,9 @@ class ClaimNextPostgresTest {
     SplittableRandom random = new SplittableRandom(seed);
     for (String kind : List.of("work", "report", "mail", "unserved", "elsewhere")) {
       claims.add(
-          20 + random.nextInt(60), "chr(97 + abs(hashint4(n + %d)) %% %d)".formatted(seed % 999, tenants), kind);
+          20 + random.nextInt(60),
+          "chr(97 + abs(hashint4(n + %d)) %% %d)".formatted(seed % 999, tenants),
+          kind);
     }
     sql.run(
         "update task set due_at = now() + (hashint8(id + %d) %% 5 - 2.5) * interval '1 hour'"
@@ -113,12 +115,13 @@ class ClaimNextPostgresTest {
   }
 
   /**
-   * In turns, "a" gets ten tasks, and each of the 50 others one. A larger claim can give a tenant one
-   * for each of its lanes.
+   * In turns, "a" gets ten tasks, and each of the 50 others one. A larger claim can give a tenant
+   * one for each of its lanes.
    */
   @ParameterizedTest
   @CsvSource({"1, 40, 60, 7", "8, 25, 80, 21"})
-  void tenantsThatDoNotFitIntoACursorTakeTurnsByTheirWeights(int atOnce, long least, long most, long ofOthers) {
+  void tenantsThatDoNotFitIntoACursorTakeTurnsByTheirWeights(
+      int atOnce, long least, long most, long ofOthers) {
     sql.run("select set_tenant('a', p_weight => 10)");
     claims.add(120, "'a'", "work");
     claims.add(600, "'t' || n % 50", "work");
@@ -166,7 +169,8 @@ class ClaimNextPostgresTest {
     String last = sql.run("select tenant from stored_lane order by turn desc").getFirst();
     assertThat(claims.hinted(64, claims.add(1, "'" + last + "'", "work")))
         .anyMatch(task -> task.tenant().equals(last));
-    assertThat(sql.number("select count(*) from stored_lane where tenant = '" + last + "'")).isOne();
+    assertThat(sql.number("select count(*) from stored_lane where tenant = '" + last + "'"))
+        .isOne();
   }
 
   @ParameterizedTest
@@ -178,7 +182,8 @@ class ClaimNextPostgresTest {
     assertThat(claims.search(100)).hasSize(23);
     assertThat(claims.last.answers()).filteredOn(ClaimAnswer.Limited.class::isInstance).hasSize(1);
     assertThat(claims.last.backlog()).map(Backlog::tenant).containsExactly("a");
-    assertThat(claims.last.backlog().getFirst().limit().name()).isSubstringOf(limit.toUpperCase(Locale.ROOT));
+    assertThat(claims.last.backlog().getFirst().limit().name())
+        .isSubstringOf(limit.toUpperCase(Locale.ROOT));
 
     claims.change(
         "'lanes', array[('a', 'work', 'local', 'epoch', now() + '1 hour', 0, 'kind', null)::due_lane]");
@@ -219,7 +224,10 @@ class ClaimNextPostgresTest {
     claims.change("'lanes', '{}'::due_lane[]");
     sql.run("update stored_lane set turn = turn + '1 hour'");
     String tenant = sql.run("select tenant from stored_lane").getFirst();
-    sql.run("select observe(array[id], '{1}', '{COMPLETED}') from task where attempt = 1 and tenant = '" + tenant + "'");
+    sql.run(
+        "select observe(array[id], '{1}', '{COMPLETED}') from task where attempt = 1 and tenant = '"
+            + tenant
+            + "'");
     assertThat(claims.next(9)).isEmpty();
     assertThat(claims.claim(room(9), false, List.of(), Map.of(), List.of(tenant)))
         .map(ClaimedTask::tenant)
@@ -247,7 +255,10 @@ class ClaimNextPostgresTest {
   @ParameterizedTest
   @CsvSource(
       quoteCharacter = '"',
-      value = {"'t' || n % 150, true", "case when n <= 300 then 'giant' else 't' || n % 150 end, false"})
+      value = {
+        "'t' || n % 150, true",
+        "case when n <= 300 then 'giant' else 't' || n % 150 end, false"
+      })
   void theOldestTasksOfARouteAreTakenOnlyWhileNearlyEachIsOfAnotherTenant(
       String tenant, boolean byAge) {
     sql.run("select set_tenant('t7'), pause('tenant', 't7', 'test')");

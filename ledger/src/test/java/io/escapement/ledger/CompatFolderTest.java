@@ -42,7 +42,9 @@ class CompatFolderTest {
         .filter(name -> text.contains(name + "("))
         .filter(
             name ->
-                Pattern.compile((java ? "escapement\\." : "\\b") + name + "\\(").matcher(text).find())
+                Pattern.compile((java ? "escapement\\." : "\\b") + name + "\\(")
+                    .matcher(text)
+                    .find())
         .map(name -> file.getFileName() + ": " + name);
   }
 

@@ -300,8 +300,7 @@ class ExternalTaskPostgresTest {
                 "select used_tasks || ' ' || used_bytes from escapement.budget"
                     + " where tenant = 'acme'"))
         .containsExactly("2 4");
-    List<ClaimAnswer> answers =
-        claimDue(worker, "w/n", "default", WorkFilter.ANY, 10);
+    List<ClaimAnswer> answers = claimDue(worker, "w/n", "default", WorkFilter.ANY, 10);
     assertThat(answers)
         .map(a -> ((ClaimAnswer.Claimed) a).lease())
         .extracting(t -> t.channel() + " " + t.address())

@@ -40,7 +40,8 @@ class FetchCostPostgresTest {
   void theCostDoesNotGrowWith(Passed passed) throws SQLException {
     long small = buffers(passed, passed.size);
     long large = buffers(passed, 10 * passed.size);
-    LOG.info("{}: {} buffers beside {}, {} beside ten times as many", passed, small, passed.size, large);
+    LOG.info(
+        "{}: {} buffers beside {}, {} beside ten times as many", passed, small, passed.size, large);
     // Until a vacuum, the index keeps a page for about 150 tasks that no longer wait.
     assertThat(large).isLessThan(2 * small + passed.size / 10);
   }
@@ -61,7 +62,12 @@ class FetchCostPostgresTest {
                 .getFirst();
         // The first two figures are of the whole plan.
         buffers.add(
-            BUFFERS.matcher(plan).results().limit(2).mapToLong(n -> Long.parseLong(n.group(1))).sum());
+            BUFFERS
+                .matcher(plan)
+                .results()
+                .limit(2)
+                .mapToLong(n -> Long.parseLong(n.group(1)))
+                .sum());
       }
       other.rollback();
       return buffers.stream().sorted().toList().get(1);

@@ -4,7 +4,6 @@ import static io.escapement.ledger.TestLedger.ALL_SLOTS;
 import static io.escapement.ledger.dispatch.ReleasedCalls.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.ReleasedCalls.Page;

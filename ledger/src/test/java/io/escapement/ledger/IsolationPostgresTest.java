@@ -248,13 +248,7 @@ class IsolationPostgresTest {
   }
 
   private List<ClaimedTask> claimAll(Set<String> kinds) {
-    return claimDue(
-            worker,
-            "w",
-            "default",
-            new WorkFilter(kinds, Set.of("local")),
-            1_000)
-        .stream()
+    return claimDue(worker, "w", "default", new WorkFilter(kinds, Set.of("local")), 1_000).stream()
         .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
         .sorted(java.util.Comparator.comparingLong(ClaimedTask::task))
         .toList();

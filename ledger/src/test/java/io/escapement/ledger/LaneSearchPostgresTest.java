@@ -72,7 +72,10 @@ class LaneSearchPostgresTest {
     claims.search(1);
     claims.postponeRewinds();
     claims.add(700, "'t' || n", "work");
-    sql.run("update task set due_at = now() + (id - (select max(id) from task)) * interval '" + apart + "'");
+    sql.run(
+        "update task set due_at = now() + (id - (select max(id) from task)) * interval '"
+            + apart
+            + "'");
     assertThat(claims.drain(100)).hasSize(700);
   }
 
@@ -103,7 +106,8 @@ class LaneSearchPostgresTest {
   @Test
   void aStoredLaneGoesBackToATaskThatWasLocked() throws SQLException {
     List<Long> tasks = claims.add(500, "'t' || n % 50", "work");
-    try (Connection other = open("select 1 from escapement.task where id = " + tasks.getFirst() + " for update")) {
+    try (Connection other =
+        open("select 1 from escapement.task where id = " + tasks.getFirst() + " for update")) {
       for (int i = 0; i < 3; i++) {
         claims.search(50);
       }

@@ -96,7 +96,8 @@ class LedgerModelPostgresTest {
           new Start(3, EnumSet.allOf(Feature.class));
       case QUARANTINED_TASK_REPLACED, OVERDUE_FOLLOWER_KEPT, OLDER_THAN_A_STARTED_TASK ->
           new Start(51, Set.of(Feature.KEYS));
-      case CLAIM_SHARED, SUSPECT_REPORTED, SUSPECT_ISOLATED -> new Start(26, Set.of(Feature.SHARES));
+      case CLAIM_SHARED, SUSPECT_REPORTED, SUSPECT_ISOLATED ->
+          new Start(26, Set.of(Feature.SHARES));
       case MARK_FOUND_BY_A_FETCH -> new Start(26, Set.of(Feature.MARKS));
       case GROUP_NAME_IN_BOTH_APPLICATIONS, CLAIMED_WITH_A_GRANT ->
           new Start(0, Set.of(Feature.APPLICATIONS));
@@ -181,15 +182,36 @@ class LedgerModelPostgresTest {
         new Guard("task_obstacle", "(t).due_at > p_now", "false"),
         new Guard("has_expired", "p_expires_at <= p_now", "false"),
         // Weights don't count.
-        new Guard("draw_shares", "select weight from budget", "select 1 from budget", Set.of(Feature.SHARES)),
+        new Guard(
+            "draw_shares",
+            "select weight from budget",
+            "select 1 from budget",
+            Set.of(Feature.SHARES)),
         // The first lane takes the whole claim.
-        new Guard("share_claim", "when v_total > v_shares[i] then", "when false then", Set.of(Feature.SHARES)),
+        new Guard(
+            "share_claim",
+            "when v_total > v_shares[i] then",
+            "when false then",
+            Set.of(Feature.SHARES)),
         // A lane is read backwards.
-        new Guard("share_claim", "order by t.due_at limit v_count", "order by t.due_at desc limit v_count", Set.of(Feature.SHARES)),
-        new Guard("suspects_to_lease", "elsif isolates is null then", "else", Set.of(Feature.SHARES)),
-        new Guard("finalize_worker_marks", "xact between r.first and r.last", "false", Set.of(Feature.MARKS)),
+        new Guard(
+            "share_claim",
+            "order by t.due_at limit v_count",
+            "order by t.due_at desc limit v_count",
+            Set.of(Feature.SHARES)),
+        new Guard(
+            "suspects_to_lease", "elsif isolates is null then", "else", Set.of(Feature.SHARES)),
+        new Guard(
+            "finalize_worker_marks",
+            "xact between r.first and r.last",
+            "false",
+            Set.of(Feature.MARKS)),
         // A key's last follower runs first.
-        new Guard("first_follower", "ORDER BY k.\"position\"", "ORDER BY k.\"position\" DESC", Set.of(Feature.KEYS)),
+        new Guard(
+            "first_follower",
+            "ORDER BY k.\"position\"",
+            "ORDER BY k.\"position\" DESC",
+            Set.of(Feature.KEYS)),
         new Guard(
             "transition",
             "where r.next_state >= 'DONE' or is_failure",

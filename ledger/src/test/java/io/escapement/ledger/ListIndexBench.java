@@ -44,8 +44,7 @@ public final class ListIndexBench {
               .toArray(Submission.Request[]::new));
       long begun = System.nanoTime();
       List<Observation> seen =
-          claimDue(worker, "b/" + begun, "default", WorkFilter.ANY, tasks)
-              .stream()
+          claimDue(worker, "b/" + begun, "default", WorkFilter.ANY, tasks).stream()
               .map(answer -> completion(((ClaimAnswer.Claimed) answer).lease()))
               .toList();
       for (int from = 0; from < tasks; from += group) {

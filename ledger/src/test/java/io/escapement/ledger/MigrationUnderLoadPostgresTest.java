@@ -180,11 +180,7 @@ class MigrationUnderLoadPostgresTest {
       for (int claim = 0; working; claim++) {
         String owner = name + "/" + claim;
         List<ClaimedTask> tasks =
-            repeat(
-                    () ->
-                        claimDue(
-                            worker, owner, "default", WorkFilter.ANY, BATCH))
-                .stream()
+            repeat(() -> claimDue(worker, owner, "default", WorkFilter.ANY, BATCH)).stream()
                 .filter(ClaimAnswer.Claimed.class::isInstance)
                 .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
                 .toList();

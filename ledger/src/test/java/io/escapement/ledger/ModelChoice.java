@@ -62,8 +62,8 @@ final class ModelChoice {
   }
 
   /**
-   * A claim leaves a task only for lack of room, or for a later task of the same lane. Call it after
-   * the model has claimed.
+   * A claim leaves a task only for lack of room, or for a later task of the same lane. Call it
+   * after the model has claimed.
    *
    * @param excused the tasks that it need not take
    */

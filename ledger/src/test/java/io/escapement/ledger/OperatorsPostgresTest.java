@@ -304,9 +304,7 @@ class OperatorsPostgresTest {
   }
 
   private List<Long> claimDue(String queue) {
-    return DueClaims.claimDue(
-            worker, "w/" + ++claims, queue, WorkFilter.ANY, 10)
-        .stream()
+    return DueClaims.claimDue(worker, "w/" + ++claims, queue, WorkFilter.ANY, 10).stream()
         .map(ClaimAnswer::task)
         .toList();
   }

@@ -29,7 +29,8 @@ final class OwnerCommands implements FeatureCommands {
   private final ClaimCommands claims;
   private final ApplicationCommands applications;
 
-  OwnerCommands(LedgerDuo duo, WorkCommands work, ClaimCommands claims, ApplicationCommands applications) {
+  OwnerCommands(
+      LedgerDuo duo, WorkCommands work, ClaimCommands claims, ApplicationCommands applications) {
     this.duo = duo;
     this.model = duo.model;
     this.owners = model.owners;

@@ -132,7 +132,8 @@ class WorkerFetchPostgresTest {
         db.execute("select escapement.define_kind('report', p_exhaustion => 'FAILED')");
         db.expireLeases();
       }
-      default -> db.execute("update escapement.task set expires_at = now() where due_at is not null");
+      default ->
+          db.execute("update escapement.task set expires_at = now() where due_at is not null");
     }
     worker.run("begin");
     worker.run("select token from escapement.worker_fetch('w', 'default', 1, '{work}')");

@@ -14,7 +14,7 @@ begin
       array_remove(coalesce(p_channels, '{}'), 'local'),
       (p_limit, null, null, null, null, null, null, null)::escapement.claim_room,
       case when p_resume then nullif(current_setting('tests.cursor', true), '')::escapement.claim_cursor end,
-      true, p_suspects => true)
+      true, p_worker => true)
   loop
     if (c.leased).task_id is not null then
       return next c.leased;

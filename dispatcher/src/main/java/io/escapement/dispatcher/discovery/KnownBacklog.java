@@ -59,7 +59,8 @@ final class KnownBacklog {
 
   /** An attempt has ended, so its limits may have room. */
   void ended(ClaimedTask attempt, long nowNanos) {
-    lanes.replaceAll(lane -> frees(attempt, lane.backlog) ? new Lane(lane.backlog, nowNanos) : lane);
+    lanes.replaceAll(
+        lane -> frees(attempt, lane.backlog) ? new Lane(lane.backlog, nowNanos) : lane);
     if (lanes.stream().anyMatch(lane -> lane.backlog.tenant() == null)) {
       ended.add(attempt.tenant());
     }

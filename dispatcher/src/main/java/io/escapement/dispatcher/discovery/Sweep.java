@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reclaims ended leases, and says when a claim is to search for due tasks. While this process does
- * not own all slots, claims search more often: their owners may be dead, busy, or without a handler.
- * Not thread-safe.
+ * not own all slots, claims search more often: their owners may be dead, busy, or without a
+ * handler. Not thread-safe.
  */
 final class Sweep {
 

@@ -269,8 +269,7 @@ public final class QueueDriver {
         started++;
         forHandlers += got.lease().action() == ClaimedTask.Action.RUN ? 1 : 0;
       } else if (answer instanceof ClaimAnswer.Suspect suspect) {
-        suspects.add(suspect, claim.sentNanos());
-        foundSuspects = true;
+        foundSuspects |= suspects.add(suspect, claim.sentNanos());
       } else if (answer instanceof ClaimAnswer.NotDue) {
         shared.counters().notDue.increment();
       }

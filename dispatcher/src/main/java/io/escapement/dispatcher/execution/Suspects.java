@@ -79,9 +79,10 @@ final class Suspects {
     return ids.size();
   }
 
-  void add(Suspect suspect, long nowNanos) {
+  /** Returns whether it is new. Each search can report a suspect again. */
+  boolean add(Suspect suspect, long nowNanos) {
     if (ids.size() >= LIMIT || !ids.add(suspect.task())) {
-      return;
+      return false;
     }
     ranks
         .values()
@@ -94,6 +95,7 @@ final class Suspects {
         .computeIfAbsent(suspect.route(), route -> new ArrayDeque<>())
         .add(suspect.task());
     waiting.total++;
+    return true;
   }
 
   boolean isIdle() {

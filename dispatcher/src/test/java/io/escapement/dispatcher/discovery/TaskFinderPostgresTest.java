@@ -206,8 +206,10 @@ class TaskFinderPostgresTest {
     db.execute(
         "select escapement.set_tenant('giant'), escapement.pause('tenant', 'giant', 'test')");
     overdue(1_100, "timers", 3);
-    db.execute("update escapement.task set tenant = id, due_at = now() + '1 day' where tenant = 'timers'");
-    db.execute("update escapement.task set due_at = due_at - id * interval '1 ms' where tenant = 'giant'");
+    db.execute(
+        "update escapement.task set tenant = id, due_at = now() + '1 day' where tenant = 'timers'");
+    db.execute(
+        "update escapement.task set due_at = due_at - id * interval '1 ms' where tenant = 'giant'");
     overdue(1, "zeta", 3);
     start(ALL, 1_000, Duration.ofMinutes(30), clock);
     assertThat(claim(9)).isEmpty();

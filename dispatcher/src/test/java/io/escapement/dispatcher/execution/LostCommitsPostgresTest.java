@@ -11,7 +11,6 @@ import io.escapement.api.HandlerResult;
 import io.escapement.api.PreparingHandler;
 import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
-import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.WorkFilter;
 import java.time.Duration;
@@ -147,7 +146,6 @@ class LostCommitsPostgresTest {
 
   private void failOverAndClaimElsewhere() {
     failOver();
-    assertThat(claimDue(f.ledger, "other", "default", WorkFilter.ANY, 1))
-        .hasSize(1);
+    assertThat(claimDue(f.ledger, "other", "default", WorkFilter.ANY, 1)).hasSize(1);
   }
 }

@@ -160,13 +160,7 @@ final class PoolFixture implements AutoCloseable {
   List<InFlightTask> lease(Duration took) {
     List<InFlightTask> tasks = new ArrayList<>();
     List<ClaimedTask> claimed =
-        claimDue(
-                ledger,
-                "" + UUID.randomUUID(),
-                "default",
-                WorkFilter.ANY,
-                1000)
-            .stream()
+        claimDue(ledger, "" + UUID.randomUUID(), "default", WorkFilter.ANY, 1000).stream()
             .map(answer -> ((ClaimAnswer.Claimed) answer).lease())
             .sorted(Comparator.comparingInt(task -> Integer.parseInt(task.id())))
             .toList();

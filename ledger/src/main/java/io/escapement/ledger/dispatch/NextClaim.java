@@ -50,6 +50,5 @@ public record NextClaim(
    * @param readUntil the database's time, until which lanes were read
    * @param searchAgain when to continue a search that is not complete
    */
-  public record Progress(
-      String cursor, Instant readUntil, @Nullable Duration searchAgain) {}
+  public record Progress(String cursor, Instant readUntil, @Nullable Duration searchAgain) {}
 }

@@ -52,13 +52,13 @@ end $$;
 -- It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tenants from p_since on,
 -- which is in microseconds since 1970. p_ended are tenants whose tasks have ended, so that their limits
 -- may have room. With p_search, it also searches for lanes. p_external are the channels of p_channels
--- that are not transactional. A task that has lost its last lease is refused as SUSPECT, unless
--- p_suspects lets suspects_to_lease() decide.
+-- that are not transactional. A task that has lost its last lease is refused as SUSPECT. For a
+-- p_worker, suspects_to_lease() then decides about it.
 create or replace function escapement.internal_claim(p_owner text, p_waiter text, p_queue text,
   p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room,
   p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] default '{}',
   p_tenants text[] default '{}', p_since bigint[] default '{}', p_ended text[] default '{}',
-  p_suspects boolean default false)
+  p_worker boolean default false)
 returns table (leased escapement.task_lease, refused escapement.claim_refusal,
   backlog escapement.lane_backlog, progress escapement.claim_progress)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -163,7 +163,9 @@ begin
     v_max_lost := 0;
     while v_tasks <> '{}' loop
       v_suspects := null;
-      for r in select * from lease_tasks(p_owner, p_waiter, v_tasks, p_kinds, p_channels, f.pauses, v_max_lost, null) loop
+      for r in
+        select * from lease_tasks(p_owner, p_waiter, v_tasks, p_kinds, p_channels, f.pauses, v_max_lost, null, p_worker)
+      loop
         leased := r.leased;
         refused := r.refused;
         return next;
@@ -176,7 +178,7 @@ begin
         elsif refused.reason <> 'SETTLED' then
           v_refused := v_refused || refused.task_id;
         end if;
-        if refused.reason = 'SUSPECT' and p_suspects then
+        if refused.reason = 'SUSPECT' and p_worker then
           v_suspects := v_suspects || refused;
         end if;
       end loop;

@@ -145,7 +145,7 @@ begin
   since := case when tasks <> '{}' then since end;
 end $$;
 
--- Divides the room among lanes, and locks their first tasks. It passes over locked and expired tasks.
+-- Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 -- If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
 -- the lanes and the room that are left, and whether a lane could fill more of that room.
 create or replace function escapement.share_claim(f escapement.claim_filter, p_limited boolean,
@@ -161,6 +161,7 @@ declare
   v_denied text[] := '{}';
   v_share int;
   v_count int;
+  v_unlocked int;
   v_free int;
   v_found bigint[];
   l due_lane;
@@ -197,7 +198,9 @@ begin
     elsif l.tenant = '' and v_count > 0 then
       select * into v_found, l.since from lock_oldest(f, l, v_count, tasks || p_refused, p_limited);
     elsif l.tenant <> '' and v_share > 0 then
-      if v_count > 0 then
+      -- Under a limit, acquire_permits() locks the tasks, unless some must be passed over.
+      v_unlocked := case when v_free is null or p_refused is not null then 0 else v_count end;
+      if v_count > v_unlocked then
         select coalesce(array_agg(t.id), '{}'), case when count(*) = v_count then max(t.due_at) end
           into v_found, l.since
         from (select t.id, t.due_at from task t
@@ -209,15 +212,18 @@ begin
       end if;
       -- A limit is offered one task more than it has room for. The refusal says when to ask again, and
       -- keeps the caller's position among the limit's waiters.
-      if v_free between 0 and v_share - 1 and l.since is not null
-         and (v_free > 0 or (l.turn > clock_timestamp()) is not true) then
-        select v_found || array_agg(t.id), max(t.due_at) into v_found, l.since
+      if v_free between 0 and v_share - 1 and (v_free > 0 or (l.turn > clock_timestamp()) is not true) then
+        v_unlocked := v_unlocked + 1;
+      end if;
+      if v_unlocked > 0 and l.since is not null then
+        select v_found || array_agg(t.id), case when count(*) = v_unlocked then max(t.due_at) end
+          into v_found, l.since
         from (select t.id, t.due_at from task t
               where t.queue = f.queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
                 and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN')
                 and t.id <> all(v_found) and has_expired(t.expires_at, t.uncertain, t.record_due, now()) is not true
                 and (p_refused is null or t.id <> all(p_refused) and is_worth_choosing(t, p_max_lost))
-              order by t.due_at limit 1) t;
+              order by t.due_at limit v_unlocked) t;
       end if;
     end if;
 

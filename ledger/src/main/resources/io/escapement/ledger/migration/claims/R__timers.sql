@@ -10,7 +10,15 @@ language plpgsql stable security definer set search_path = escapement, pg_temp
 as $$
 #variable_conflict use_column
 declare
-  c_granted constant text[] := kinds_with_right('claim', array(select distinct kind from route where queue = p_queue));
+  c_granted constant text[] := case when is_restricted('claim') then kinds_with_right('claim', array(
+    select r.kind from route r cross join lateral (
+      select from task t
+      where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
+        and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+      order by t.due_at limit 1) t
+    where r.queue = p_queue
+    union
+    select kind from task where queue = p_queue and state = 'CLAIMED' and lease_until between p_from and p_until)) end;
   c_local constant text[] := local_channels();
   c_pauses constant scope_names := (select p from current_pauses() p);
 begin
@@ -22,12 +30,13 @@ begin
         and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
         and (t.tenant = any(c_pauses.tenants)) is not true
       order by t.due_at limit p_limit) t
-    where r.queue = p_queue and r.kind = any(c_granted) and not is_named(c_pauses, p_queue, null, r.kind, r.channel)
+    where r.queue = p_queue and (r.kind = any(c_granted)) is not false
+      and not is_named(c_pauses, p_queue, null, r.kind, r.channel)
       and serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(c_local))
     union all
     (select id, tenant, slot, lease_until, true from task
      where queue = p_queue and state = 'CLAIMED' and lease_until between p_from and p_until
-       and slot = any(p_slots) and kind = any(c_granted)
+       and slot = any(p_slots) and (kind = any(c_granted)) is not false
      order by lease_until limit p_limit)
     order by 4 limit p_limit;
 end $$;

@@ -113,8 +113,8 @@ end $$;
 -- "refused" has complete answers. lease_tasks() answers for the tasks in "others", and leases those in
 -- "allowed" from taken_at on.
 create or replace function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[],
-  p_pauses escapement.scope_names, p_max_lost int, p_waiter text, p_limit int, out others bigint[],
-  out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_refusal[])
+  p_pauses escapement.scope_names, p_max_lost int, p_waiter text, p_limit int, p_stays_open boolean,
+  out others bigint[], out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_refusal[])
 language plpgsql set search_path = escapement, pg_temp
   set enable_bitmapscan = off set jit = off
   set plan_cache_mode = force_generic_plan
@@ -158,7 +158,7 @@ begin
     into v_names.tenants, v_names.kinds, v_names.channels, v_states, v_room, v_taken, v_locked, v_suspect, v_retry
   from with_earlier_claims(v_states) x;
   -- A worker in SQL may keep its transaction open. It must not lock a task and then find a limit locked.
-  if p_waiter is null and 0 < any(v_room) then
+  if p_stays_open and 0 < any(v_room) then
     begin
       v_room := array(
         select coalesce((select v_room[x.ordinality] from dispatch_limit l where l.id = x.id and x.free > 0

@@ -14,6 +14,7 @@ declare
   c_own constant bigint := pg_current_xact_id_if_assigned()::text;
   v_marked bigint[];
   v_locked bigint[];
+  v_all boolean;
 begin
   if next_xact is null then
     v_marked := array(
@@ -29,17 +30,35 @@ begin
              from task where id = e.task_id)
       limit c_limit);
   end if;
+  v_all := cardinality(v_marked) < c_limit;
   tenants := '{}';
   v_locked := '{}';
   if v_marked <> '{}' then
+    v_marked := array_remove(granted_tasks(v_marked), null);
     v_locked := fitting_marks(array(
       select id from task where id = any(v_marked) and lease_until is not null for update skip locked));
     tenants := array(select distinct tenant from transition_each(v_locked, null));
   end if;
-  if cardinality(v_locked) = cardinality(v_marked) and cardinality(v_marked) < c_limit then
+  if v_all and cardinality(v_locked) = cardinality(v_marked) then
     next_xact := c_next;
     open_xacts := array(select pg_snapshot_xip(c_now)::text::bigint union select c_own where c_own < c_next);
   end if;
+end $$;
+
+-- The first time from p_from on at which a lease or a waiting task of some kinds has expired. It uses the
+-- planner settings of its caller.
+create or replace function escapement.first_expiry(p_queue text, p_kinds text[], p_from timestamptz)
+returns timestamptz
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return least(
+    (select lease_until from task
+     where queue = p_queue and state = 'CLAIMED' and lease_until between p_from and now()
+       and (kind = any(p_kinds)) is not false order by lease_until limit 1),
+    (select expires_at from task
+     where queue = p_queue and state in ('SCHEDULED', 'UNKNOWN') and due_at is not null and expires_at >= p_from
+       and has_expired(expires_at, uncertain, record_due, now()) and (kind = any(p_kinds)) is not false
+     order by expires_at limit 1));
 end $$;
 
 -- The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
@@ -76,23 +95,15 @@ begin
   -- locked.
   perform set_config('tcp_user_timeout', '30s', true)
   where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
-  if p_kinds is null and is_restricted('claim') then
-    v_kinds := kinds_with_right('claim', array(select distinct kind from route where queue = p_queue));
-  end if;
 
-  v_marks := finalize_worker_marks(p_queue, v_kinds, c_last.open_xacts, c_last.next_xact);
+  v_marks := finalize_worker_marks(p_queue, p_kinds, c_last.open_xacts, c_last.next_xact);
   v_ended := v_marks.tenants;
   -- The next fetch reads from the same time on, because this one may skip locked tasks.
-  select least(
-      (select lease_until from task
-       where queue = p_queue and state = 'CLAIMED' and lease_until between x.since and now()
-         and (kind = any(v_kinds)) is not false order by lease_until limit 1),
-      (select expires_at from task
-       where queue = p_queue and state in ('SCHEDULED', 'UNKNOWN') and due_at is not null and expires_at >= x.since
-         and has_expired(expires_at, uncertain, record_due, now()) and (kind = any(v_kinds)) is not false
-       order by expires_at limit 1))
-    into v_expired
-  from (select case when c_rewinds then '-infinity' else c_last.expired_until end) x(since);
+  v_expired := first_expiry(p_queue, p_kinds, case when c_rewinds then '-infinity' else c_last.expired_until end);
+  if v_expired is not null and is_restricted('claim') then
+    v_kinds := kinds_with_right('claim', coalesce(p_kinds, array(select distinct kind from route where queue = p_queue)));
+    v_expired := first_expiry(p_queue, v_kinds, v_expired);
+  end if;
   if v_expired is not null then
     v_ended := v_ended || array(
       select distinct tenant from end_expired(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired));
@@ -110,7 +121,7 @@ begin
            l.task_id, (c.progress).cursor
     from internal_claim(p_worker, p_worker, p_queue, p_kinds, c_channels, '{}',
         (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, true,
-        array(select id from unnest(v_started)), p_ended => v_ended, p_suspects => true) c,
+        array(select id from unnest(v_started)), p_ended => v_ended, p_worker => true) c,
       lateral (select (c.leased).*) l
     where l.task_id is not null or (c.progress).read_until is not null
   loop
