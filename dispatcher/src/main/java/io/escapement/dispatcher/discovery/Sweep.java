@@ -80,7 +80,7 @@ final class Sweep {
     return nowNanos - nextSearchNanos >= 0;
   }
 
-  /** A search that was due at {@code checkedNanos} waits for room instead. */
+  /** A search that was due at {@code checkedNanos} waits for a claim instead. */
   long idleNanos(long checkedNanos) {
     long now = nanoClock.getAsLong();
     return Math.min(

@@ -175,9 +175,8 @@ public final class TaskFinder {
 
   /** Fires due timers, and asks the ledger if it is time to. */
   public void runOnce() {
-    if (!clock.isSet() || sweep.isDue()) {
-      long sent = nanoClock.getAsLong();
-      clock.read(ledger.clock(), sent, nanoClock.getAsLong());
+    if (!clock.isSet()) {
+      readClock();
     }
     Instant now = now();
     timers.fire(now, this::fire);
@@ -185,11 +184,17 @@ public final class TaskFinder {
       load(now);
     }
     if (sweep.isDue()) {
+      readClock();
       for (Horizon.Entry task : sweep.reclaim(slots.size() == ALL_SLOTS.size())) {
         hint(new Hint(task));
       }
     }
     turnNanos = nanoClock.getAsLong();
+  }
+
+  private void readClock() {
+    long sent = nanoClock.getAsLong();
+    clock.read(ledger.clock(), sent, nanoClock.getAsLong());
   }
 
   private long untilLoadNanos(Instant now) {
@@ -230,7 +235,8 @@ public final class TaskFinder {
   }
 
   /**
-   * Claims tasks, if any may be due that fit into the room.
+   * Claims tasks, if any may be due that fit into the room. A search needs no room, so that the
+   * statistics show a backlog.
    *
    * @param call sends the claim
    * @return whether the ledger was asked
@@ -238,7 +244,8 @@ public final class TaskFinder {
   public boolean claim(ClaimRoom room, Function<NextClaim, NextClaim.Result> call) {
     long sentNanos = nanoClock.getAsLong();
     boolean search = sweep.isSearchDue(sentNanos);
-    if (!search && hints.size() == 0 && !backlog.isReady(room, sentNanos)) {
+    boolean hasWork = hints.size() > 0 || backlog.isReady(room, sentNanos);
+    if (!search && (room.tasks() == 0 || !hasWork)) {
       return false;
     }
     DueHints.Batch batch =

@@ -223,7 +223,7 @@ public final class QueueDriver {
     if (shared.turns().allowsOthers(now)) {
       if (finder.isEmpty()) {
         shared.turns().caughtUp(inFlight);
-      } else if (reserved > 0) {
+      } else {
         ClaimRoom room = shared.throttle().room(reserved, handlers, now);
         asked = finder.claim(room, next -> claim(next, reserved));
       }

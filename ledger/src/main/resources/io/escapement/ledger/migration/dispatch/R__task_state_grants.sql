@@ -1,6 +1,5 @@
 -- These views call the functions of R__task_state.sql with their reader's rights. So each role that an
--- operator has allowed to read one gets the functions too, before an upgrade replaces the view. So
--- does pg_read_all_data.
+-- operator has allowed to read one gets the functions too, before an upgrade replaces the view.
 do $$
 declare
   v_role text;
@@ -13,8 +12,6 @@ begin
     select case a.grantee when 0 then 'public' else a.grantee::regrole::text end
     from (select relacl from views union all
           select attacl from pg_attribute where attrelid in (select oid from views)) l(acl), aclexplode(l.acl) a
-    union
-    select 'pg_read_all_data'
   loop
     execute 'grant execute on function escapement.internal_state, escapement.internal_status,'
       ' escapement.internal_task_is to ' || v_role;
