@@ -61,7 +61,7 @@ type escapement.claim_cursor as (
   behind boolean,
   rewind_at timestamp with time zone,
   rewound_at timestamp with time zone,
-  walked_to text,
+  walked_to escapement.lane,
   walk_began timestamp with time zone,
   walk_at timestamp with time zone,
   pauses bigint,
@@ -3720,7 +3720,7 @@ function escapement.current_cursor(c escapement.claim_cursor, p_pauses escapemen
   returns escapement.claim_cursor
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4a70114b789a506f596da94591deeac2
+  body e3055240cb726cc9f7588e161615762b
 comment The cursor with which a claim begins. A search starts over if older tasks may have become
 claimable: after a change of the pauses, a failover, a restore or a restart of the server.
 
@@ -5073,7 +5073,7 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 1801c39d1de922a99f4ed4696f5dabb9
+  body 04773b16f6fefeeeca3ab80c86fa6dfd
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
@@ -7015,7 +7015,7 @@ function escapement.search_lanes(f escapement.claim_filter, p_limit integer, INO
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5a8c6a7b2d07668028f9e550de4724ca
+  body c6d1cdd569651fbc71c5d1f6265eba9e
 comment Searches for lanes with due tasks. It stops after the first of these steps that has seen them all:
   1. the oldest tasks of each route, unless postponed_rewind() says otherwise;
   2. a step of the walk over all lanes;
@@ -7525,11 +7525,13 @@ so only internal_sweep_marks() retries the task. problems() finds the task by th
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
   language plpgsql, stable, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
   set enable_sort=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 8ef90e55fc18391d127cd074c65cd5be
+  body 970b81a1a851dfe9a31f5ae28d411702
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -7579,6 +7581,13 @@ function escapement.value_from(sorted smallint[], value integer, step integer)
 comment The first of the sorted values from "value" on, in the direction of the search; null if there is
 none.
 
+function escapement.waiting_lanes(p_queue text, p_after escapement.lane)
+  returns TABLE(tenant text, kind text, channel text, due_at timestamp with time zone)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC WITH RECURSIVE l AS ( SELECT (waiting_lanes.p_after).tenant AS tenant, (waiting_lanes.p_after).kind AS kind, (waiting_lanes.p_after).channel AS channel, NULL::timestamp with time zone AS due_at UNION ALL SELECT t.tenant, t.kind, t.channel, t.due_at FROM (l l_1 CROSS JOIN LATERAL ( SELECT t_1.tenant, t_1.kind, t_1.channel, t_1.due_at FROM escapement.task t_1 WHERE ((t_1.queue = waiting_lanes.p_queue) AND (ROW(t_1.tenant, t_1.kind, t_1.channel) > ROW(l_1.tenant, l_1.kind, l_1.channel)) AND (t_1.state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (t_1.due_at IS NOT NULL)) ORDER BY t_1.tenant, t_1.kind, t_1.channel, t_1.due_at LIMIT 1) t) ) SELECT l.tenant, l.kind, l.channel, l.due_at FROM l WHERE (l.due_at IS NOT NULL); END
+comment The lanes of a queue after p_after that have waiting tasks, in order, each with its first due time. It
+is inlined, and costs one index look-up for each row that the caller reads.
+
 function escapement.wake_stored_lanes()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
@@ -7598,7 +7607,7 @@ function escapement.walk_lanes(f escapement.claim_filter, p_lookups integer, INO
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9c1a633f9abca1e8c9eaa3db060d9c84
+  body 131c119ebc60b04e09e8755f833e2269
 comment One step of the walk over all lanes that have waiting tasks, in the order of their tenants.
 
 function escapement.was_claimed(t escapement.task)

@@ -43,7 +43,7 @@ create type escapement.claim_cursor as (lanes escapement.due_lane[],
   -- The next and the last search from the oldest task on.
   rewind_at timestamptz, rewound_at timestamptz,
   -- The walk over all lanes: its position, the start of its round, and its next step.
-  walked_to text, walk_began timestamptz, walk_at timestamptz,
+  walked_to escapement.lane, walk_began timestamptz, walk_at timestamptz,
   -- If one of these changes, old tasks may have become claimable.
   pauses bigint, server text);
 

@@ -163,7 +163,7 @@ select pause('tenant', 'full')
 select claim_due('v', 'default', null, null, 2)
 select pause('tenant', 'big')
 select claim_due('v', 'default', null, null, 2) -- budget_pkey key_slip_xact task_lane
-select unserved('default', '{work}', '{local}') -- budget_pkey task_lane
+select unserved('default', '{work}', '{local}') -- budget_pkey task_lane task_route
 
 -- Lanes of earlier releases
 select lane_tasks('default', slots(), l::lane, '{}', now(), 2, '') from unnest(array['(,work,local)', '(acme,work,local)']) l

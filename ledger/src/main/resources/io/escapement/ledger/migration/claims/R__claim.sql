@@ -14,7 +14,7 @@ begin
     from pg_database where datname = current_database();
   end if;
   if c.pauses is distinct from c_pauses or c.server is distinct from v_server then
-    return (coalesce(c.lanes, '{}'), c.stored is true, '-infinity', '-infinity', true, null, null, '', null, null,
+    return (coalesce(c.lanes, '{}'), c.stored is true, '-infinity', '-infinity', true, null, null, null, null, null,
       c_pauses, v_server)::claim_cursor;
   end if;
   return c;

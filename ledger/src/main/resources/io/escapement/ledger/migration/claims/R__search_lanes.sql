@@ -73,21 +73,19 @@ create or replace function escapement.walk_lanes(f escapement.claim_filter, p_lo
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_read constant bigint := entries_read();
-  v_kinds text[];
+  r record;
 begin
-  c.walk_began := case when c.walked_to = '' then now() else c.walk_began end;
-  select array_agg((l.tenant, l.kind, l.channel, l.due_since, null, 0, null, null)::due_lane)
-           filter (where l.kind is not null),
-         array_agg(distinct l.kind) filter (where l.kind is not null),
-         coalesce(max(l.tenant) filter (where l.kind is null and l.tenant > c.walked_to), '')
-    into lanes, v_kinds, c.walked_to
-  from open_lanes(f.queue, f.kinds, f.channels, '{}', now(), c.walked_to, p_lookups => p_lookups) l;
-  if lanes is not null and is_restricted('claim') then
-    v_kinds := kinds_with_right('claim', v_kinds);
-    lanes := array(select l from unnest(lanes) l where l.kind = any(v_kinds));
-  end if;
+  c.walk_began := case when c.walked_to is null then now() else c.walk_began end;
+  select array_agg((l.tenant, l.kind, l.channel, l.due_at, null, 0, null, null)::due_lane) filter (where l.open) as lanes,
+         array_agg(distinct l.kind) filter (where l.open) as kinds,
+         (array_agg((l.tenant, l.kind, l.channel)::lane))[p_lookups] as last
+    into r
+  from (select *, due_at <= now() and is_open_lane(f, tenant, kind, channel) as open
+        from waiting_lanes(f.queue, coalesce(c.walked_to, ('', '', '')::lane)) limit p_lookups) l;
+  c.walked_to := r.last;
+  lanes := array(select l from unnest(r.lanes) l where l.kind = any((select kinds_with_right('claim', r.kinds))::text[]));
   c.walk_at := clock_timestamp() + (entries_read() - c_read - 2 * p_lookups) * interval '500 microseconds';
-  if c.walked_to = '' then
+  if c.walked_to is null then
     c.read_until := greatest(c.read_until, c.walk_began);
   end if;
 end $$;
@@ -121,7 +119,7 @@ begin
     if r.cut_at is null then
       c.read_until := now();
       c.behind := false;
-      c.walked_to := '';
+      c.walked_to := null;
       return;
     end if;
   end if;

@@ -6,36 +6,51 @@ create or replace function escapement.unserved(p_queue text, p_kinds text[], p_c
   p_limited escapement.lane[] default '{}')
 returns table (kind text, channel text, due_since timestamptz)
 language plpgsql stable security definer set search_path = escapement, pg_temp
-  set enable_sort = off set jit = off
+  set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
-#variable_conflict use_column
 declare
-  v_now constant timestamptz := clock_timestamp();
-  v_local constant text[] := local_channels();
-  v_held constant lane[] := held_lanes(p_queue, p_limited);
+  c_few constant int := 500;
+  c_local constant text[] := local_channels();
+  c_held constant lane[] := p_limited || array(
+    select lane_of(p.scope, p.name) from pause p where p.scope <> 'queue' or p.name = p_queue);
+  v_tenants text[];
+  v_held boolean;
+  v_lanes due_lane[];
 begin
-  return query
-  with due as materialized (
-    select * from due_routes(p_queue, null, null, '{}', '-infinity', v_now, p_limited) r
-    where not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(v_local))
-      and may_use_kind('read', r.kind)
-  )
-  select r.kind, r.channel, t.due_at
-  from due r cross join held_tenant_set(v_held, r.kind, r.channel) h(tenants) cross join lateral (
-    select t.due_at from task t
-    where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
-      and t.due_at between r.due_since and v_now and not h.tenants ? t.tenant
-      and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-    order by t.due_at limit 1) t
-  where r.way in ('ALL', 'FILTER')
-  union all
-  select l.kind, l.channel, min(l.due_since)
-  from open_lanes(p_queue, null, null, '{}', v_now, p_limited => p_limited) l
-  where exists (select from due r where r.way = 'BY_LANE')
-    and (l.kind, l.channel) in (select r.kind, r.channel from due r where r.way = 'BY_LANE')
-  group by l.kind, l.channel
-  order by 3;
+  for kind, channel, due_since in
+    select r.kind, r.channel, t.due_at
+    from route r cross join lateral (
+      select t.due_at from task t
+      where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
+        and t.due_at <= now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+      order by t.due_at limit 1) t
+    where r.queue = p_queue and not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(c_local))
+    order by t.due_at
+  loop
+    v_tenants := array(select h.tenant from unnest(c_held) h where in_lane(h, h.tenant, unserved.kind, unserved.channel));
+    continue when array_position(v_tenants, null) is not null or not may_use_kind('read', kind);
+    if v_tenants <> '{}' then
+      select t.due_at, t.tenant = any(v_tenants) into due_since, v_held
+      from (select t.tenant, t.due_at, row_number() over (order by t.due_at) as nth from task t
+            where t.queue = p_queue and t.kind = unserved.kind and t.channel = unserved.channel
+              and t.due_at between due_since and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+            order by t.due_at) t
+      where t.tenant not in (select unnest(v_tenants))
+        -- Behind a backlog of held tenants, reading each lane is cheaper.
+        or t.nth > c_few and t.nth > (select count(*) from budget)
+      limit 1;
+      if v_held then
+        v_lanes := coalesce(v_lanes, array(
+          select (l.tenant, l.kind, l.channel, l.due_at, null, 0, null, null)::due_lane
+          from waiting_lanes(p_queue, ('', '', '')) l where l.due_at <= now()));
+        select min(l.since) into due_since from unnest(v_lanes) l
+        where l.kind = unserved.kind and l.channel = unserved.channel and l.tenant not in (select unnest(v_tenants));
+      end if;
+    end if;
+    continue when due_since is null;
+    return next;
+  end loop;
 end $$;
 grant execute on function escapement.unserved
   to escapement_dispatcher, escapement_operator, escapement_reader;

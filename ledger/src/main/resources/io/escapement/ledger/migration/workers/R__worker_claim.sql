@@ -141,7 +141,7 @@ begin
   -- While nothing happens, fetches write only now and then.
   if c_rewinds and may_rewind(v_cursor, clock_timestamp())
      and v_leased = '{}' and v_ended = '{}' and not v_cursor.stored
-     and v_cursor.lanes = '{}' and (c_last.cursor).lanes = '{}' and v_cursor.walked_to = ''
+     and v_cursor.lanes = '{}' and (c_last.cursor).lanes = '{}' and v_cursor.walked_to is null
      and not v_cursor.behind and c_last.stored_at > clock_timestamp() - interval '2 seconds' then
     return;
   end if;
