@@ -116,6 +116,7 @@ type escapement.due_lane as (
   turn timestamp with time zone,
   served integer,
   limit_scope text,
+  retry_at timestamp with time zone,
   task bigint
 )
 
@@ -474,7 +475,7 @@ constraint limit_added TRIGGER DEFERRABLE INITIALLY DEFERRED
 CREATE UNIQUE INDEX dispatch_limit_pkey ON escapement.dispatch_limit USING btree (id)
 CREATE UNIQUE INDEX dispatch_limit_scope_name_key ON escapement.dispatch_limit USING btree (scope, name)
 CREATE CONSTRAINT TRIGGER limit_added AFTER INSERT ON escapement.dispatch_limit DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION escapement.publish_limit()
-CREATE TRIGGER tenant_limit_changed AFTER DELETE OR UPDATE ON escapement.dispatch_limit FOR EACH ROW WHEN ((old.scope = 'tenant'::text)) EXECUTE FUNCTION escapement.wake_stored_lanes()
+CREATE TRIGGER tenant_limit_changed AFTER DELETE OR UPDATE ON escapement.dispatch_limit FOR EACH ROW WHEN ((old.scope = 'tenant'::text)) EXECUTE FUNCTION escapement.wake_lanes_of_limit()
 
 table escapement.effect (
   task_id bigint not null,
@@ -3238,7 +3239,7 @@ function escapement.block_lanes(p_lanes escapement.due_lane[], p_full escapement
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 94df04f66c5dbc4f1582b492d28c687a
+  body d9ea12a554a1d665ece9ac5919964796
 comment Separates the lanes of the limits that have refused tasks, and sets when to ask for them again.
 
 function escapement.blocks(x escapement.claim_refusal, l escapement.due_lane)
@@ -3974,14 +3975,15 @@ comment Returns each lane once, with its tenant's weight and its share. The shar
 by the number of the tenant's lanes. The order is random and weighted by share, so claims of a
 single task are fair too. Whole routes come last.
 
-function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limits escapement.claim_room, p_external text[], p_routes boolean, OUT lanes escapement.due_lane[], OUT shares double precision[], OUT total double precision)
+function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limits escapement.claim_room, p_external text[], p_routes boolean, OUT lanes escapement.due_lane[], OUT counts integer[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b0fab90db9c79e74373c90e8080c7d45
-comment Returns each lane once, with its share: its tenant's weight, divided by the number of the tenant's
-lanes that have room. The order is random and weighted by share, so claims of a single task are
-fair too. Whole routes come last, and have a share only with p_routes.
+  body a88c8e1fcea6b6fa011628b72b943eae
+comment Returns each lane once, with its number of tasks; null if it has no room. A lane's weight is that of
+its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
+its kind or channel if that is less. The shares lie side by side, and are rounded at one random
+offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
@@ -4225,14 +4227,14 @@ grant execute to escapement_relay
 comment Metrics of the whole ledger. "labels" alternates names and values. The leading relay publishes
 them. A metric by kind, channel or another name has at most a hundred rows.
 
-function escapement.finalize_worker_marks(p_queue text, p_kinds text[], INOUT open_xacts bigint[], INOUT next_xact bigint, OUT tenants text[])
+function escapement.finalize_worker_marks(p_queue text, p_kinds text[], INOUT open_xacts bigint[], INOUT next_xact bigint, OUT busy boolean)
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 228f634dfea64115b653241eb4c3327c
+  body 8f5e8d948118c6e68890a5e04632ab9b
 comment Finalizes the marks that workers of a queue have made in open_xacts, or from next_xact on. Without
-these, it examines all claimed tasks. Returns them for the next call, and the tenants of the finalized
-tasks. It uses the planner settings of its caller.
+these, it examines all claimed tasks. Returns them for the next call, and whether it has found a mark.
+It uses the planner settings of its caller.
 
 function escapement.find_occurrence(r escapement.recurrence, p_from timestamp with time zone, p_step integer)
   returns timestamp with time zone
@@ -4709,7 +4711,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 8bf4a96b67ac1bbd562265869a080410
+  body 820e0f852ba3ef1645c077b1c76fc8ce
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -4720,10 +4722,10 @@ read in the order of due times. In each row, one column is not null:
   progress  the last row, with the p_cursor of the next call
 
 It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tenants from p_since on,
-which is in microseconds since 1970. p_ended are tenants whose tasks have ended, so that their limits
-may have room. With p_search, it also searches for lanes. p_external are the channels of p_channels
-that are not transactional. A task that has lost its last lease is refused as SUSPECT. For a
-p_worker, suspects_to_lease() then decides about it.
+which is in microseconds since 1970. With p_search, it also searches for lanes. p_ended are tenants
+with marks that may not be finalized yet. p_external are the channels of p_channels that are not
+transactional. A task that has lost its last lease is refused as SUSPECT. For a p_worker,
+suspects_to_lease() then decides about it.
 
 function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
   returns SETOF escapement.claim_answer
@@ -5073,7 +5075,7 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 04773b16f6fefeeeca3ab80c86fa6dfd
+  body 809365edf79c158cdd0be4593bfc5494
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
@@ -5255,11 +5257,11 @@ function escapement.iso(p_time timestamp with time zone)
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
 comment Formats a time as ISO 8601 in UTC. The ids of occurrences contain this format.
 
-function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most integer, p_routes escapement.due_lane[], p_limited boolean, OUT kept escapement.due_lane[])
+function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most integer, p_routes escapement.due_lane[], p_limited boolean, p_from timestamp with time zone, OUT kept escapement.due_lane[])
   returns escapement.due_lane[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 98c0dc5f6156e7b7296d250d71b276a6
+  body 73e8b0e03dad939b57cfbab03387d2c9
 comment Returns the lanes that stay in a cursor, and stores the others. All stay if they are at most p_most
 and no lane of p_routes waits for its turn. Otherwise only new lanes and whole routes stay. Beside
 stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
@@ -5393,7 +5395,7 @@ function escapement.lanes_of_routes(f escapement.claim_filter, p_after timestamp
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8669a891214ec9b62aeac8f4d83295b2
+  body 509c4539fd7dc74baf59b8d74a312041
 comment The lanes of the first p_limit tasks of each route that became due after p_after and by p_until.
 It reads up to p_with_ties tasks if further ones have the same due time as the last.
 
@@ -5401,7 +5403,7 @@ function escapement.lanes_of_tenants(f escapement.claim_filter, p_tenants text[]
   returns escapement.due_lane[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 1499157c5e1db6e028889b373411a230
+  body ad371a65186f7cd1b5017b01a58ed120
 comment The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
 Costs one index look-up per route, and one per tenant and route with such tasks.
 
@@ -5697,7 +5699,7 @@ function escapement.match_stored_lanes(p_queue text, p_found escapement.due_lane
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 03cc1e4136c84763a3282388aa22a7d9
+  body 950d57d969a9953db8809a947934cefd
 comment Splits found lanes into new ones, oldest first, and stored ones whose turn has come. A stored lane
 keeps its turn, and goes back to the task that was found.
 
@@ -5761,7 +5763,7 @@ first entries, each only as far as it can still improve the result.
 function escapement.merged_lanes(p_lanes escapement.due_lane[])
   returns SETOF escapement.due_lane
   language sql, immutable, parallel unsafe
-  BEGIN ATOMIC SELECT unnest.tenant, unnest.kind, unnest.channel, min(unnest.since) AS min, max(unnest.turn) AS max, (sum(unnest.served))::integer AS sum, max(unnest.limit_scope) AS max, NULL::bigint AS int8 FROM unnest(merged_lanes.p_lanes) unnest(tenant, kind, channel, since, turn, served, limit_scope, task) GROUP BY unnest.tenant, unnest.kind, unnest.channel; END
+  BEGIN ATOMIC SELECT unnest.tenant, unnest.kind, unnest.channel, min(unnest.since) AS min, max(unnest.turn) AS max, (sum(unnest.served))::integer AS sum, max(unnest.limit_scope) AS max, max(unnest.retry_at) AS max, NULL::bigint AS int8 FROM unnest(merged_lanes.p_lanes) unnest(tenant, kind, channel, since, turn, served, limit_scope, retry_at, task) GROUP BY unnest.tenant, unnest.kind, unnest.channel; END
 comment Merges the duplicates of each lane. It is inlined.
 
 function escapement.micros_until(p_at timestamp with time zone)
@@ -5820,6 +5822,11 @@ function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
   body 82ef60f15136b941af46348a422f510f
 comment The first requests that were committed after a snapshot and do not wait for room.
 
+function escapement.new_lane(p_tenant text, p_kind text, p_channel text, p_since timestamp with time zone, p_turn timestamp with time zone DEFAULT NULL::timestamp with time zone, p_served integer DEFAULT 0, p_task bigint DEFAULT NULL::bigint)
+  returns escapement.due_lane
+  language sql, immutable, parallel safe
+  RETURN ROW(p_tenant, p_kind, p_channel, p_since, p_turn, p_served, NULL::text, NULL::timestamp with time zone, p_task)::escapement.due_lane
+
 function escapement.newest_id(p_source text, p_id text)
   returns text
   language plpgsql, stable, parallel unsafe
@@ -5844,14 +5851,16 @@ function escapement.next_transactions(p_tenant text, p_from bigint, p_limit inte
   body 4fe23995efd0f1b2a72a7c0c4f842eb8
 comment The first transactions from p_from on that have new requests of a tenant.
 
-function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_tenants text[], p_most integer, p_from timestamp with time zone)
+function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_most integer, p_from timestamp with time zone, OUT lanes escapement.due_lane[])
   returns escapement.due_lane[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7558f6ef092cff16f2529ec4ef1c476c
+  body 09f42eb01b15e10bdc4414028e719a9b
 comment Takes the stored lanes whose turn has come, about as many as can be served, and at most p_most. New
-lanes among p_lanes must not crowd them out. It also takes the lanes of p_tenants. p_routes are those
-of stored_routes(), and p_full the refusals of limits.
+lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they share
+its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
+
+A lane of p_waiting with an earlier turn is locked, perhaps by an open transaction. It is returned too.
 
 function escapement.no_kafka_channel(p_name text)
   returns text
@@ -7011,11 +7020,11 @@ function escapement.schedule_wait(s escapement.schedule)
   body 0c1c657e5a778180a215003e0e730443
 comment How a schedule's request holds up its occurrences; null if it does not, or has ended.
 
-function escapement.search_lanes(f escapement.claim_filter, p_limit integer, INOUT c escapement.claim_cursor, OUT lanes escapement.due_lane[])
+function escapement.search_lanes(f escapement.claim_filter, p_limit integer, p_worker boolean, INOUT c escapement.claim_cursor, OUT lanes escapement.due_lane[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body c6d1cdd569651fbc71c5d1f6265eba9e
+  body 2a4bd305d0189f7ca811b280ae427b6d
 comment Searches for lanes with due tasks. It stops after the first of these steps that has seen them all:
   1. the oldest tasks of each route, unless postponed_rewind() says otherwise;
   2. a step of the walk over all lanes;
@@ -7137,10 +7146,10 @@ function escapement.share_claim(f escapement.claim_filter, p_limited boolean, p_
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 87934b899ba0808dd5fcd406abfdeace
+  body add542d9def704c8fc73e459c45326a3
 comment Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
-the lanes and the room that are left, and whether a lane could fill more of that room.
+the lanes and the room that are left, and whether a lane could fill more of that room in the next round.
 
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
@@ -7293,7 +7302,7 @@ function escapement.stored_routes(f escapement.claim_filter, p_from timestamp wi
   returns escapement.due_lane[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body aaf5ccab17e5440cebc23ba3bb32f9bc
+  body 5cdd9095d30767f25d1310791eef8ef7
 comment The caller's routes that have stored lanes, each with the first turn.
 
 function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
@@ -7342,14 +7351,6 @@ waits for no lock: the event of a locked task is inserted again, behind all othe
 
 With p_queue, it takes only the events of keys whose next task this worker can claim, because a
 worker may keep its transaction open.
-
-function escapement.take_stored_lanes(p_queue text, p_routes escapement.due_lane[], p_tenants text[], p_turns integer, p_limit integer, p_from timestamp with time zone)
-  returns escapement.due_lane[]
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body f53ad6154ff8b6f47259743f3f36c8c2
-comment Takes at most p_limit lanes of some routes: those of p_tenants, and those of the tenants of the
-first p_turns lanes. It takes a tenant's lanes together, because they share its weight.
 
 function escapement.take_turn(INOUT n escapement.schedule, p_due timestamp with time zone, p_following timestamp with time zone, p_passed bigint, p_reached timestamp with time zone, p_fault text, p_retired boolean, p_predecessor text, p_now timestamp with time zone, OUT due_at timestamp with time zone, OUT number bigint)
   returns record
@@ -7446,8 +7447,8 @@ function escapement.tenant_room_at(p_tenant text)
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
   body e30b44d0a8bb7da44482082051f54c20
-comment When a tenant's limit may have room again; null if it has room. The end of one of the tenant's tasks
-and a change of the limit both end the wait, so it can be long.
+comment When a tenant's limit may have room again; null if it has room. The wait can be long, because
+wake_lanes() ends it.
 
 function escapement.tenants_in_use()
   returns bigint
@@ -7476,7 +7477,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e03942774b5527af31ad0810e927731c
+  body 428da356258968917ac8250957bf7a5b
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -7531,7 +7532,7 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 970b81a1a851dfe9a31f5ae28d411702
+  body 9cbfcd1071c80164048ecaf776f8af23
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -7588,14 +7589,22 @@ function escapement.waiting_lanes(p_queue text, p_after escapement.lane)
 comment The lanes of a queue after p_after that have waiting tasks, in order, each with its first due time. It
 is inlined, and costs one index look-up for each row that the caller reads.
 
-function escapement.wake_stored_lanes()
-  returns trigger
-  language plpgsql, volatile, parallel unsafe, security definer
+function escapement.wake_lanes(p_tenants text[], p_ended boolean)
+  returns void
+  language plpgsql, volatile, parallel unsafe
   set enable_seqscan=off
+  set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2df329c1a5057c29ee9261bab8b4bbc0
-comment Ends the wait of a tenant's lanes when its limit changes.
+  body 8515ba774c7c53f090b3c87bb60105b7
+comment Ends the wait of some tenants' stored lanes, because their limits may have room. The end of a task
+matters only to a concurrency limit. It waits for no lock.
+
+function escapement.wake_lanes_of_limit()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 108eeb6fa4b43731418365ee03e7a213
 
 function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)
   returns timestamp with time zone
@@ -7607,7 +7616,7 @@ function escapement.walk_lanes(f escapement.claim_filter, p_lookups integer, INO
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 131c119ebc60b04e09e8755f833e2269
+  body 23a2b7615a04bad31dd5fd24eb6d942a
 comment One step of the walk over all lanes that have waiting tasks, in the order of their tenants.
 
 function escapement.was_claimed(t escapement.task)
@@ -7648,7 +7657,7 @@ function escapement.with_earlier_claims(p_states escapement.limit_state[])
   returns SETOF escapement.limit_state
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 07bb0c366f86e903cb2df4381e206b2e
+  body 4e6bcbad9031953fc7941a82023e5488
 comment A claim that began before a limit existed does not add its tasks to the limit's list. So a new
 limit examines all claimed tasks until the claims that were open at its first use have ended.
 Then it examines them once more.

@@ -74,7 +74,7 @@ class ClaimNextPostgresTest {
               Map.of("smtp", calls),
               Set.of("smtp"));
       boolean search = claims.last == null || claims.last.progress().searchAgain() != null;
-      List<ClaimedTask> got = claims.claim(room, search, List.of(), Map.of(), List.of());
+      List<ClaimedTask> got = claims.claim(room, search, List.of(), Map.of());
       assertThat(got).as("seed %d", seed).hasSizeLessThanOrEqualTo(room.tasks());
       assertThat(count(got, t -> t.channel().equals("local")))
           .as("seed %d", seed)
@@ -155,22 +155,78 @@ class ClaimNextPostgresTest {
         .containsExactly(tasks.get(3));
     assertThat(claims.last.backlog()).map(Backlog::tenant).containsExactly("a");
 
-    assertThat(
-            claims.claim(
-                room(1), false, tasks.subList(4, 5), Map.of("a", Instant.EPOCH), List.of()))
+    assertThat(claims.claim(room(1), false, tasks.subList(4, 5), Map.of("a", Instant.EPOCH)))
         .map(ClaimedTask::task)
         .containsExactly(tasks.get(0));
   }
 
   @Test
-  void aHintedTenantDoesNotWaitForItsTurn() {
-    claims.add(300, "'t' || n % 100", "work");
+  void hintsLetANewTenantInAtOnceAndGiveAStoredOneNoMoreThanItsTurns() {
+    claims.add(1_000, "'t' || n % 100", "work");
     claims.search(1);
-    String last = sql.run("select tenant from stored_lane order by turn desc").getFirst();
-    assertThat(claims.hinted(64, claims.add(1, "'" + last + "'", "work")))
-        .anyMatch(task -> task.tenant().equals(last));
-    assertThat(sql.number("select count(*) from stored_lane where tenant = '" + last + "'"))
-        .isOne();
+    assertThat(claims.hinted(64, claims.add(1, "'new'", "work")))
+        .anyMatch(task -> task.tenant().equals("new"));
+    List<ClaimedTask> all = new ArrayList<>();
+    for (int i = 0; i < 50; i++) {
+      all.addAll(claims.hinted(8, claims.add(1, "'t7'", "work")));
+    }
+    assertThat(count(all, task -> task.tenant().equals("t7"))).isBetween(2L, 8L);
+  }
+
+  @Test
+  void aHintForAStoredLaneWithoutATokenCausesNoBusyLoop() {
+    claims.add(120, "'t' || n % 40", "work");
+    sql.run(
+        "select set_tenant('t1'), set_dispatch_limit('tenant', 't1', p_rate => 1, p_per => '1 hour')");
+    assertThat(claims.drain(40)).hasSize(118);
+    claims.hinted(40, claims.add(1, "'t1'", "work"));
+    assertThat(claims.last.backlog()).isNotEmpty().noneMatch(lane -> lane.delay().isZero());
+  }
+
+  @Test
+  void aLaneThatKeepsAnOldTurnIsStoredWhereTheNextClaimReads() {
+    sql.run("select set_tenant('a', p_weight => 100)");
+    claims.add(20, "'a'", "work");
+    claims.search(1);
+    claims.change(
+        "'lanes', array[new_lane('a', 'work', 'local', 'epoch', now() - interval '1 hour', 1)]");
+    claims.hinted(1, claims.add(40, "'t' || n", "work"));
+    assertThat(claims.next(100)).hasSize(58);
+  }
+
+  /**
+   * The claims are larger than the limit of the kind allows. Among 3 other tenants, "a" gets 400 of
+   * 520 tasks on average, and among 42, 100. The bounds are six standard deviations.
+   */
+  @ParameterizedTest
+  @CsvSource({"3, 342, 458", "42, 70, 130"})
+  void weightsHoldUnderALimit(int others, long least, long most) {
+    sql.run("select set_tenant('a', p_weight => 10), set_dispatch_limit('kind', 'work', 4)");
+    claims.add(500, "'a'", "work");
+    claims.add(840, "'t' || n % " + others, "work");
+    List<ClaimedTask> all = new ArrayList<>();
+    while (all.size() < 520) {
+      all.addAll(claims.last == null ? claims.search(16) : claims.next(16));
+      sql.run(
+          "select complete_tasks(array_agg(id), array_agg(attempt)) from task where state = 'CLAIMED'");
+    }
+    assertThat(count(all, task -> task.tenant().equals("a"))).isBetween(least, most);
+    assertThat(all.stream().map(ClaimedTask::tenant).distinct()).hasSize(others + 1);
+  }
+
+  /** Of the 40 tasks of a claim, 8 are left for "b" and 32 for "a", apart from rounding. */
+  @Test
+  void whatATenantDoesNotUseIsSharedByWeights() {
+    sql.run("select set_tenant('a', p_weight => 4), set_tenant('c', p_weight => 10)");
+    claims.add(800, "'a'", "work");
+    claims.add(400, "'b'", "work");
+    for (int i = 0; i < 20; i++) {
+      claims.add(1, "'c'", "work");
+      claims.claim(room(41), true, List.of(), Map.of("c", Instant.EPOCH));
+      assertThat(claims.last.answers()).hasSize(41);
+    }
+    assertThat(sql.number("select count(*) from task where tenant = 'b' and attempt > 0"))
+        .isBetween(140L, 180L);
   }
 
   @ParameterizedTest
@@ -186,7 +242,7 @@ class ClaimNextPostgresTest {
         .isSubstringOf(limit.toUpperCase(Locale.ROOT));
 
     claims.change(
-        "'lanes', array[('a', 'work', 'local', 'epoch', now() + '1 hour', 0, 'kind', null)::due_lane]");
+        "'lanes', array[('a', 'work', 'local', 'epoch', now(), 0, 'kind', now() + '1 hour', null)::due_lane]");
     claims.next(100);
     assertThat(claims.last.answers()).isEmpty();
     sql.run("select clear_dispatch_limit(" + limit + ")");
@@ -219,19 +275,28 @@ class ClaimNextPostgresTest {
   void aStoredLaneWaitsForItsTenantsLimitUntilOneOfItsTasksEndsOrTheLimitChanges() {
     sql.run(
         "select set_dispatch_limit('tenant', 't' || n, 1) from generate_series(0, 39) n, set_tenant('t' || n)");
-    claims.add(120, "'t' || n % 40", "work");
+    claims.add(160, "'t' || n % 40", "work");
     assertThat(claims.drain(4)).hasSize(40);
     claims.change("'lanes', '{}'::due_lane[]");
     sql.run("update stored_lane set turn = turn + '1 hour'");
     String tenant = sql.run("select tenant from stored_lane").getFirst();
+    assertThat(claims.next(9)).isEmpty();
     sql.run(
         "select observe(array[id], '{1}', '{COMPLETED}') from task where attempt = 1 and tenant = '"
             + tenant
             + "'");
+    assertThat(claims.next(9)).map(ClaimedTask::tenant).containsExactly(tenant);
+
+    // A mark frees the permit before it is finalized.
+    sql.run("update stored_lane set turn = turn + '1 hour'");
+    sql.run(
+        "select internal_mark_one(id, 1, null, null, now(), null) from task where state = 'CLAIMED' and tenant = '"
+            + tenant
+            + "'");
     assertThat(claims.next(9)).isEmpty();
-    assertThat(claims.claim(room(9), false, List.of(), Map.of(), List.of(tenant)))
-        .map(ClaimedTask::tenant)
-        .containsExactly(tenant);
+    claims.ended = List.of(tenant);
+    assertThat(claims.next(9)).map(ClaimedTask::tenant).containsExactly(tenant);
+    claims.ended = List.of();
 
     sql.run("update stored_lane set turn = turn + '1 hour'");
     sql.run("select set_dispatch_limit('tenant', '" + tenant + "', 2)");

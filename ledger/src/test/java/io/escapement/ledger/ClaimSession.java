@@ -23,6 +23,9 @@ final class ClaimSession {
   private String cursor;
   private int claims;
 
+  /** The tenants whose tasks each claim reports as ended. */
+  List<String> ended = List.of();
+
   /** The answer to the last claim. */
   NextClaim.Result last;
 
@@ -37,16 +40,16 @@ final class ClaimSession {
 
   /** Claims with a search. */
   List<ClaimedTask> search(int tasks) {
-    return claim(room(tasks), true, List.of(), Map.of(), List.of());
+    return claim(room(tasks), true, List.of(), Map.of());
   }
 
   /** Claims from the lanes that the cursor knows. */
   List<ClaimedTask> next(int tasks) {
-    return claim(room(tasks), false, List.of(), Map.of(), List.of());
+    return claim(room(tasks), false, List.of(), Map.of());
   }
 
   List<ClaimedTask> hinted(int tasks, List<Long> hinted) {
-    return claim(room(tasks), false, hinted, Map.of(), List.of());
+    return claim(room(tasks), false, hinted, Map.of());
   }
 
   /** Searches until the search is complete and no lane is ready. */
@@ -60,11 +63,7 @@ final class ClaimSession {
   }
 
   List<ClaimedTask> claim(
-      ClaimRoom room,
-      boolean search,
-      List<Long> hinted,
-      Map<String, Instant> tenants,
-      List<String> ended) {
+      ClaimRoom room, boolean search, List<Long> hinted, Map<String, Instant> tenants) {
     NextClaim next = new NextClaim("default", WORK, room, cursor, search, hinted, tenants, ended);
     last = ledger.claims().claimNext("w/" + ++claims, "w", next);
     cursor = last.progress().cursor();

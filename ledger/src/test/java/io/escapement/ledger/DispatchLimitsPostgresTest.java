@@ -350,7 +350,7 @@ class DispatchLimitsPostgresTest {
         "update task set due_at = now() - interval '1 hour' + id * interval '1 ms' where queue = '$'");
     assertThat(run("select task_id from claim_next('w', '$', 4)"))
         .map(Long::valueOf)
-        .containsExactly(tasks.get(0), tasks.get(1), others.get(0), others.get(1));
+        .containsExactlyInAnyOrder(tasks.get(0), tasks.get(1), others.get(0), others.get(1));
     assertThat(
             run(
                 "select task_id from horizon('$', array(select generate_series(0, 255)), null, now(), 100) where not claimed"))

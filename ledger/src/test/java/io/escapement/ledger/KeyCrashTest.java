@@ -26,12 +26,6 @@ class KeyCrashTest {
   private static final int PROCESSES = 4;
   private static final int ATTEMPTS_BETWEEN_KILLS = Boolean.getBoolean("chaos") ? 80 : 40;
 
-  /** Returns each lease as two arguments: an array with the task, and one with the attempt. */
-  private static final String CLAIM =
-      """
-      select format('''{%%s}'', ''{%%s}''', task_id, attempt)
-      from claim_next('%s', 'default', 2, p_resume => true)""";
-
   /** The first claim of a task must come after the last attempt of each earlier one of its key. */
   private static final String OVERTAKEN =
       """
@@ -135,7 +129,7 @@ class KeyCrashTest {
           transaction(session, submit(name + "/" + n, kind, random.nextInt(4)));
         }
         session.run("begin");
-        List<String> leases = isWorker ? session.fetch(2) : session.column(CLAIM.formatted(name));
+        List<String> leases = isWorker ? session.fetch(2) : claim(session, name);
         session.run("commit");
         transaction(
             session,
@@ -182,5 +176,14 @@ class KeyCrashTest {
         select '%1$s' from submit('/s', '%1$s', 'acme', '%2$s', 'x', 'key%3$d')
         where decision = 'accepted'"""
         .formatted(id, kind, key);
+  }
+
+  /** Returns each lease as two arguments: an array with the task, and one with the attempt. */
+  private static List<String> claim(ChildSession session, String name) throws SQLException {
+    return session.column(
+        """
+        select format('''{%%s}'', ''{%%s}''', task_id, attempt)
+        from claim_next('%s', 'default', 2, p_resume => true)"""
+            .formatted(name));
   }
 }

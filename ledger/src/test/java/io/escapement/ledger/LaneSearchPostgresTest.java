@@ -40,13 +40,12 @@ class LaneSearchPostgresTest {
     sql.run("update task set due_at = now() + '1 day' where tenant like 't%'");
     claims.search(1);
     claims.add(2, "'z' || n", "work");
+    claims.change("'rewound_at', now() + interval '1 hour'");
     sql.run("update task set due_at = now() where tenant = 'z2'");
     assertThat(claims.search(9)).map(ClaimedTask::tenant).containsExactly("z2");
-    for (int step = 0; step < 2; step++) {
-      claims.change("'rewind_at', null");
-      assertThat(claims.search(9)).isEmpty();
-    }
-    claims.change("'rewind_at', null");
+    assertThat(claims.last.progress().searchAgain()).isNotNull();
+    // The step grows with the time since the last one.
+    claims.change("'rewind_at', null, 'rewound_at', now() - interval '5 seconds'");
     assertThat(claims.search(9)).map(ClaimedTask::tenant).containsExactly("z1");
   }
 
@@ -134,6 +133,22 @@ class LaneSearchPostgresTest {
       }
       assertThat(left).isZero();
       assertThat(claims.last.backlog()).isNotEmpty().noneMatch(lane -> lane.delay().isZero());
+      other.rollback();
+    }
+  }
+
+  @Test
+  void besideOtherStoredLanesThoseThatAnOpenTransactionHasTakenAreServed() throws SQLException {
+    claims.add(1_000, "'t' || n % 50", "work");
+    claims.search(50);
+    try (Connection other =
+        open("delete from escapement.stored_lane where tenant = 't1' returning 1")) {
+      for (int i = 0; i < 40; i++) {
+        claims.change("'rewind_at', null");
+        claims.search(10);
+      }
+      assertThat(sql.number("select count(*) from task where tenant = 't1' and attempt > 0"))
+          .isBetween(5L, 13L);
       other.rollback();
     }
   }

@@ -190,8 +190,8 @@ class LedgerModelPostgresTest {
         // The first lane takes the whole claim.
         new Guard(
             "share_claim",
-            "when v_total > v_shares[i] then",
-            "when false then",
+            "least(v_room, v_free, v_counts[i])",
+            "least(v_room, v_free)",
             Set.of(Feature.SHARES)),
         // A lane is read backwards.
         new Guard(

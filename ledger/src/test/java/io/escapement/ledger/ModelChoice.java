@@ -80,10 +80,7 @@ final class ModelChoice {
     }
   }
 
-  /**
-   * Each lane gets its share of a claim, unless it has fewer tasks. Rounding can cost it one task
-   * for each other lane.
-   */
+  /** Each lane gets its share of a claim, rounded down, unless it has fewer tasks. */
   void assertFair(List<ModelTask> chosen, int limit) {
     if (!plain) {
       return;
@@ -91,7 +88,7 @@ final class ModelChoice {
     double total = lanes.keySet().stream().mapToDouble(this::share).sum();
     lanes.forEach(
         (lane, tasks) -> {
-          long least = (long) (limit * share(lane) / total - 1e-9) - Math.max(0, lanes.size() - 2);
+          long least = (long) (limit * share(lane) / total - 1e-9);
           model.coverage.reachIf(
               least > 0 && lanes.size() > 1 && due.size() > limit, Case.CLAIM_SHARED);
           assertThat(tasks.stream().filter(chosen::contains).count())

@@ -178,6 +178,17 @@ class WorkerFetchPostgresTest {
   }
 
   @Test
+  void aFetchWithAnOldSnapshotDoesNotFailOnTheSharedCursor() throws SQLException {
+    submit(db, 1, "work", "a");
+    other.tokens(0);
+    worker.run("begin isolation level repeatable read");
+    worker.run("select 1");
+    other.tokens(0);
+    assertThat(worker.tokens(1)).hasSize(1);
+    worker.run("commit");
+  }
+
+  @Test
   void theNextTaskOfAKeyFollowsWithoutIngest() throws SQLException {
     db.execute("select escapement.set_key_mode('work', 'ORDERED')");
     submit(db, 3, "work", "n::text", "'a'", "'key'");

@@ -25,12 +25,12 @@ create type escapement.claim_room as (tasks int, handlers int, kinds text[], kin
 create type escapement.due_lane as (tenant text, kind text, channel text,
   -- Its tasks are read from this due time on.
   since timestamptz,
-  -- Its position in the order of turns, or when to ask its limit again. Null for a new lane.
+  -- Its position in the order of turns. Null for a new lane.
   turn timestamptz,
   -- The tasks that it has got in this turn.
   served int,
-  -- The scope of the limit for which it waits.
-  limit_scope text,
+  -- The scope of the limit for which it waits, and when to ask that limit again.
+  limit_scope text, retry_at timestamptz,
   -- Not null if it stands for this task alone.
   task bigint);
 

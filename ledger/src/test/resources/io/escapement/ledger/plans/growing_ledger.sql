@@ -55,7 +55,7 @@ $$;
 
 -- The tenant '' stands for a whole route.
 create function public.due_lane_of(tenant text, kind text) returns due_lane[] language sql
-return array[(tenant, kind, 'local', '-infinity', null, 0, null, null)::due_lane];
+return array[new_lane(tenant, kind, 'local', '-infinity')];
 
 -- Fails if a call has not done what it is measured for.
 create function public.expect(done boolean) returns void language plpgsql as $$

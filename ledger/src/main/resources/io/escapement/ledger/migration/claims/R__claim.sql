@@ -50,10 +50,10 @@ end $$;
 --   progress  the last row, with the p_cursor of the next call
 --
 -- It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tenants from p_since on,
--- which is in microseconds since 1970. p_ended are tenants whose tasks have ended, so that their limits
--- may have room. With p_search, it also searches for lanes. p_external are the channels of p_channels
--- that are not transactional. A task that has lost its last lease is refused as SUSPECT. For a
--- p_worker, suspects_to_lease() then decides about it.
+-- which is in microseconds since 1970. With p_search, it also searches for lanes. p_ended are tenants
+-- with marks that may not be finalized yet. p_external are the channels of p_channels that are not
+-- transactional. A task that has lost its last lease is refused as SUSPECT. For a p_worker,
+-- suspects_to_lease() then decides about it.
 create or replace function escapement.internal_claim(p_owner text, p_waiter text, p_queue text,
   p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room,
   p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] default '{}',
@@ -99,7 +99,7 @@ begin
   select p as pauses, exists (select from dispatch_limit) as limited, h.* into r
   from current_pauses() p, (
     select coalesce(array_agg(t.id), '{}') as visible,
-           coalesce(array_agg((t.tenant, t.kind, t.channel, t.due_at, null, 0, null, t.id)::due_lane) filter (
+           coalesce(array_agg(new_lane(t.tenant, t.kind, t.channel, t.due_at, p_task => t.id)) filter (
              where t.state <= 'UNKNOWN' and t.due_at <= now() and t.queue = p_queue), '{}') as lanes
     from task t where t.id = any(p_hinted)) h;
   f.pauses := r.pauses;
@@ -114,24 +114,22 @@ begin
   if p_tenants <> '{}' then
     v_lanes := v_lanes || lanes_of_tenants(f, p_tenants, p_since);
   end if;
-  p_tenants := '{}'; -- from here on, those whose stored lanes need not wait for their turn
-  if c.stored then
-    p_tenants := array(select tenant from unnest(v_lanes)
-                       union select e from unnest(p_ended) e
-                       where exists (select from dispatch_limit where scope = 'tenant' and name = e offset 0));
-  end if;
-  v_lanes := v_lanes || c.lanes;
   if p_search then
     v_search := clock_timestamp() - now();
-    r := search_lanes(f, c_wanted, c);
+    r := search_lanes(f, c_wanted, p_worker, c);
     c := r.c;
-    if r.lanes is not null then
-      r := match_stored_lanes(p_queue, r.lanes, c.first_turn);
-      v_waiting := r.waiting[:c_lanes];
-      v_lanes := v_lanes || case when cardinality(r.new_lanes) > c_lanes
-        then keep_lanes(p_queue, r.new_lanes, c_lanes, '{}', v_limited) else r.new_lanes end;
-    end if;
-    v_search := clock_timestamp() - now() - v_search;
+    v_lanes := v_lanes || r.lanes;
+  end if;
+  if v_lanes <> '{}' and (p_search or c.stored) then
+    r := match_stored_lanes(p_queue, v_lanes, c.first_turn);
+    v_waiting := r.waiting;
+    v_lanes := case when cardinality(r.new_lanes) > c_lanes
+      then keep_lanes(p_queue, r.new_lanes, c_lanes, '{}', v_limited, c.first_turn) else coalesce(r.new_lanes, '{}') end;
+  end if;
+  v_search := clock_timestamp() - now() - v_search;
+  v_lanes := v_lanes || c.lanes;
+  if v_limited and p_ended <> '{}' then
+    perform wake_lanes(p_ended, true);
   end if;
   if p_search or c.stored then
     v_routes := stored_routes(f, c.first_turn);
@@ -141,18 +139,13 @@ begin
   v_has_turns := v_routes <> '{}';
   for v_round in 1 .. c_most_rounds loop
     if v_has_turns and not v_more then
-      v_turns := next_turns(f, v_routes, v_lanes, p_room, v_limited, v_full, p_tenants,
+      v_turns := next_turns(f, v_routes, v_lanes, v_waiting, p_room, v_limited, v_full,
         case when v_round = 1 then c_lanes else c_large end, c.first_turn);
       v_has_turns := v_turns is not null;
       v_lanes := v_lanes || v_turns;
-      p_tenants := '{}';
-    end if;
-    if not v_has_turns and not v_more and p_room.tasks > 0 then
-      exit when v_round > 1 and v_waiting is null;
-      v_lanes := v_lanes || v_waiting; -- an open transaction has taken them, and must not stop them
       v_waiting := null;
     end if;
-    exit when v_lanes = '{}';
+    exit when v_lanes = '{}' or v_round > 1 and not v_has_turns and not v_more;
 
     r := share_claim(f, v_limited, v_has_turns and c_wanted >= c_large, v_refused,
       case when v_last then 0 when v_isolates then 1 end, v_lanes, p_room);
@@ -174,7 +167,7 @@ begin
         v_more := v_more or v_limited; -- the task has not used its permits
         if refused.reason = 'LIMITED' then
           v_full := v_full || refused;
-          v_lanes := v_lanes || (refused.tenant, refused.kind, refused.channel, refused.due_at, null, 0, null, null)::due_lane;
+          v_lanes := v_lanes || new_lane(refused.tenant, refused.kind, refused.channel, refused.due_at);
         elsif refused.reason <> 'SETTLED' then
           v_refused := v_refused || refused.task_id;
         end if;
@@ -205,7 +198,7 @@ begin
     v_routes := stored_routes(f, c.first_turn);
   end if;
   if c.lanes <> '{}' and (p_search or c.stored or cardinality(c.lanes) > c_lanes) then
-    c.lanes := keep_lanes(p_queue, c.lanes, c_lanes, v_routes, v_limited);
+    c.lanes := keep_lanes(p_queue, c.lanes, c_lanes, v_routes, v_limited, c.first_turn);
     v_routes := stored_routes(f, c.first_turn);
   end if;
   if p_search or c.stored or v_routes <> '{}' then
@@ -214,7 +207,7 @@ begin
   c.stored := v_routes <> '{}';
   foreach l in array c.lanes loop
     continue when l.tenant = '';
-    backlog := (l.tenant, l.kind, l.channel, l.limit_scope, case when l.limit_scope is null then 0 else micros_until(l.turn) end);
+    backlog := (l.tenant, l.kind, l.channel, l.limit_scope, micros_until(l.retry_at));
     return next;
   end loop;
   foreach l in array v_routes loop
@@ -225,7 +218,9 @@ begin
   backlog := null;
   c.rewind_at := postponed_rewind(c, entries_read() - c_read, c_wanted - p_room.tasks);
   progress := (c, now(),
-    case when c.rewound_at is null then 0 when c.behind and p_search then micros_until(clock_timestamp() + 40 * v_search) end);
+    case when c.rewound_at is null then 0
+         when p_search and (c.behind or c.walked_to is not null)
+         then micros_until(greatest(clock_timestamp() + 40 * v_search, case when not c.behind then c.rewind_at end)) end);
   return next;
 end $$;
 grant execute on function escapement.internal_claim to escapement_dispatcher;

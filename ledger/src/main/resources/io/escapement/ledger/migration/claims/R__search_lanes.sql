@@ -43,7 +43,7 @@ begin
   for r in
     select o.kind, o.channel, l.*
     from route o cross join lateral (
-      select array_agg((l.tenant, o.kind, o.channel, l.first, null, 0, null, null)::due_lane)
+      select array_agg(new_lane(l.tenant, o.kind, o.channel, l.first))
                filter (where is_open_lane(f, l.tenant, o.kind, o.channel)) as lanes,
              sum(l.tasks) as tasks, min(l.first) as first, max(l.last) as last
       from (select t.tenant, count(*) as tasks, min(t.due_at) as first, max(t.due_at) as last
@@ -61,7 +61,7 @@ begin
     continue when not may_use_kind('claim', r.kind);
     lanes := lanes || r.lanes;
     if r.tasks >= p_limit then
-      lanes := lanes || ('', r.kind, r.channel, r.first, null, 0, null, null)::due_lane;
+      lanes := lanes || new_lane('', r.kind, r.channel, r.first);
       cut_at := least(cut_at, r.last);
     end if;
   end loop;
@@ -76,7 +76,7 @@ declare
   r record;
 begin
   c.walk_began := case when c.walked_to is null then now() else c.walk_began end;
-  select array_agg((l.tenant, l.kind, l.channel, l.due_at, null, 0, null, null)::due_lane) filter (where l.open) as lanes,
+  select array_agg(new_lane(l.tenant, l.kind, l.channel, l.due_at)) filter (where l.open) as lanes,
          array_agg(distinct l.kind) filter (where l.open) as kinds,
          (array_agg((l.tenant, l.kind, l.channel)::lane))[p_lookups] as last
     into r
@@ -95,7 +95,7 @@ end $$;
 --   2. a step of the walk over all lanes;
 --   3. the tasks that have become due since the last search.
 -- If step 3 can't keep up, the cursor is "behind", and the walk takes long steps until it has caught up.
-create or replace function escapement.search_lanes(f escapement.claim_filter, p_limit int,
+create or replace function escapement.search_lanes(f escapement.claim_filter, p_limit int, p_worker boolean,
   inout c escapement.claim_cursor, out lanes escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -106,6 +106,9 @@ declare
   -- A task can be committed after its due time. So each period is read again after these delays.
   c_delays constant interval[] := '{0, 0.25, 2, 15}';
   c_rewinds constant boolean := may_rewind(c, clock_timestamp());
+  -- 500 lanes for each second since the last step. Workers search often, so their steps are short.
+  c_step constant int := least(c_long_step, greatest(c_oldest, 2 * p_limit,
+    least(500 * date_part('epoch', clock_timestamp() - c.rewound_at), case when p_worker then 128 end)));
   v_until timestamptz := now();
   v_delay interval;
   r record;
@@ -125,7 +128,7 @@ begin
   end if;
 
   if c_rewinds or c.behind and (clock_timestamp() between c.rewound_at and c.walk_at) is not true then
-    r := walk_lanes(f, case when c.behind then c_long_step else least(c_long_step, greatest(c_oldest, 2 * p_limit)) end, c);
+    r := walk_lanes(f, case when c.behind then c_long_step else c_step end, c);
     c := r.c;
     lanes := lanes || r.lanes;
   end if;
@@ -155,7 +158,7 @@ begin
     v_first := least(v_first, v_one);
   end loop;
   return array(
-    select (l.tenant, r.kind, r.channel, l.due_at, null, 0, null, null)::due_lane
+    select new_lane(l.tenant, r.kind, r.channel, l.due_at)
     from route r cross join lateral (
       select p_tenants[i] as tenant, t.due_at
       from generate_subscripts(p_tenants, 1) i cross join lateral (

@@ -53,7 +53,8 @@ create or replace function escapement.merged_lanes(p_lanes escapement.due_lane[]
 returns setof escapement.due_lane
 language sql immutable
 begin atomic
-  select tenant, kind, channel, min(since), max(turn), sum(served)::int, max(limit_scope), null::bigint
+  select tenant, kind, channel, min(since), max(turn), sum(served)::int, max(limit_scope), max(retry_at),
+         null::bigint
   from unnest(p_lanes) group by tenant, kind, channel;
 end;
 
@@ -69,8 +70,8 @@ create or replace function escapement.block_lanes(p_lanes escapement.due_lane[],
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   select coalesce(array_agg(l) filter (where x.limit_scope is null), '{}'),
-         array_agg((l.tenant, l.kind, l.channel, l.since, clock_timestamp() + x.retry_micros * interval '1 microsecond',
-           l.served, x.limit_scope, null)::due_lane) filter (where x.limit_scope is not null)
+         array_agg((l.tenant, l.kind, l.channel, l.since, l.turn, l.served, x.limit_scope,
+           clock_timestamp() + x.retry_micros * interval '1 microsecond', null)::due_lane) filter (where x.limit_scope is not null)
     into open, blocked
   from merged_lanes(p_lanes) l left join lateral (
     select * from unnest(p_full) x where blocks(x, l) order by x.retry_micros desc limit 1) x on true;
@@ -83,32 +84,39 @@ begin
   return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000);
 end $$;
 
--- Returns each lane once, with its share: its tenant's weight, divided by the number of the tenant's
--- lanes that have room. The order is random and weighted by share, so claims of a single task are
--- fair too. Whole routes come last, and have a share only with p_routes.
+-- Returns each lane once, with its number of tasks; null if it has no room. A lane's weight is that of
+-- its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
+-- its kind or channel if that is less. The shares lie side by side, and are rounded at one random
+-- offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
 create or replace function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room,
   p_limits escapement.claim_room, p_external text[], p_routes boolean,
-  out lanes escapement.due_lane[], out shares double precision[], out total double precision)
+  out lanes escapement.due_lane[], out counts int[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_routes constant int := 200; -- the weight of all whole routes
+  c_offset constant double precision := random();
 begin
-  select array_agg(lane), array_agg(share), sum(share) into lanes, shares, total
-  from (
-    select *
-    from (
-      select lane, case when not has_room then 0 else weight / count(*) filter (where has_room)
-                     over (partition by (lane).tenant) end as share
-      from (
-        select l as lane,
-               case when l.tenant = '' then c_routes else coalesce(
-                 (select weight from budget where tenant = l.tenant order by era desc limit 1), 1)
-               end::double precision as weight,
-               (l.tenant <> '' or p_routes) and room_for(p_room, l.tenant, l.kind, l.channel, p_external) > 0
-                 and (l.turn > clock_timestamp()
-                      and room_for(p_limits, l.tenant, l.kind, l.channel, p_external) = 0) is not true as has_room
-        from merged_lanes(p_lanes) l) l) l
-    order by (lane).tenant = '', -ln(1 - random()) / nullif(share, 0)) l;
+  with open as (
+    select l as lane, l.tenant, l.kind, l.channel,
+           case when (l.tenant <> '' or p_routes) and room_for(p_room, l.tenant, l.kind, l.channel, p_external) > 0
+                 and (l.retry_at > clock_timestamp() and room_for(p_limits, l.tenant, l.kind, l.channel, p_external) = 0)
+                   is not true
+             then case when l.tenant = '' then c_routes else coalesce(
+               (select weight from budget where tenant = l.tenant order by era desc limit 1), 1) end
+           end::double precision as weight
+    from merged_lanes(p_lanes) l
+  ),
+  shared as (
+    select lane, weight * least(p_room.tasks / sum(weight) over (),
+             least(room_for(p_room, null, kind, null, null), room_for(p_limits, null, kind, null, null))
+               / sum(weight) over (partition by kind),
+             least(room_for(p_room, null, null, channel, p_external), room_for(p_limits, null, null, channel, null))
+               / sum(weight) over (partition by channel)) as share
+    from (select lane, kind, channel, weight / count(weight) over (partition by tenant) as weight from open) l
+  )
+  select array_agg(lane), array_agg(floor(c_offset + until) - floor(c_offset + until - share)) into lanes, counts
+  from (select *, sum(share) over (order by (lane).tenant = '', (lane).channel, (lane).kind, random()
+                                   rows unbounded preceding) as until from shared) l;
 end $$;
 
 -- Whether a read need not pass over a due task. It passes over those that lease_tasks() would refuse,
@@ -147,7 +155,7 @@ end $$;
 
 -- Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 -- If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
--- the lanes and the room that are left, and whether a lane could fill more of that room.
+-- the lanes and the room that are left, and whether a lane could fill more of that room in the next round.
 create or replace function escapement.share_claim(f escapement.claim_filter, p_limited boolean,
   p_routes boolean, p_refused bigint[], p_max_lost int, inout lanes escapement.due_lane[],
   inout room escapement.claim_room, out tasks bigint[], out more boolean)
@@ -155,11 +163,10 @@ language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_limits claim_room := case when p_limited then room_of_limits(lanes) end;
   v_lanes due_lane[] := lanes;
-  v_shares double precision[];
-  v_total double precision;
+  v_counts int[];
   v_granted text[] := '{}';
   v_denied text[] := '{}';
-  v_share int;
+  v_room int;
   v_count int;
   v_unlocked int;
   v_free int;
@@ -170,15 +177,11 @@ begin
   more := false;
   -- Hinted tasks come first. If there is nothing else and all fit, their lanes need not be read.
   if cardinality(lanes) > 1 and (lanes[cardinality(lanes)].task is null or cardinality(lanes) > room.tasks) then
-    select * into v_lanes, v_shares, v_total from draw_shares(lanes, room, v_limits, f.external, p_routes);
+    select * into v_lanes, v_counts from draw_shares(lanes, room, v_limits, f.external, p_routes);
   end if;
   lanes := '{}';
   for i in 1 .. cardinality(v_lanes) loop
     l := v_lanes[i];
-    v_share := case when v_shares[i] = 0 or l.tenant = '' and not p_routes then 0
-      when v_total > v_shares[i] then greatest(1, floor(room.tasks * v_shares[i] / v_total + random()))
-      else room.tasks end;
-    v_total := v_total - v_shares[i];
     continue when not is_open_lane(f, l.tenant, l.kind, l.channel);
     if l.kind <> all(v_granted) then
       if l.kind = any(v_denied) or not may_use_kind('claim', l.kind) then
@@ -187,17 +190,18 @@ begin
       end if;
       v_granted := v_granted || l.kind;
     end if;
-    v_share := least(v_share, room_for(room, l.tenant, l.kind, l.channel, f.external));
+    v_room := case when v_counts is not null and v_counts[i] is null or l.tenant = '' and not p_routes then 0
+      else room_for(room, l.tenant, l.kind, l.channel, f.external) end;
     v_free := room_for(v_limits, l.tenant, l.kind, l.channel, f.external);
-    v_count := greatest(0, least(v_share, v_free));
+    v_count := greatest(0, least(v_room, v_free, v_counts[i]));
 
     v_found := '{}';
-    if l.task is not null and v_share > 0 and (v_free < 0) is not true then
+    if l.task is not null and v_room > 0 and (v_free < 0) is not true then
       v_found := array[l.task];
       l.since := null;
     elsif l.tenant = '' and v_count > 0 then
       select * into v_found, l.since from lock_oldest(f, l, v_count, tasks || p_refused, p_limited);
-    elsif l.tenant <> '' and v_share > 0 then
+    elsif l.tenant <> '' and v_room > 0 then
       -- Under a limit, acquire_permits() locks the tasks, unless some must be passed over.
       v_unlocked := case when v_free is null or p_refused is not null then 0 else v_count end;
       if v_count > v_unlocked then
@@ -212,7 +216,7 @@ begin
       end if;
       -- A limit is offered one task more than it has room for. The refusal says when to ask again, and
       -- keeps the caller's position among the limit's waiters.
-      if v_free between 0 and v_share - 1 and (v_free > 0 or (l.turn > clock_timestamp()) is not true) then
+      if v_free = v_count and v_room > v_count and (v_free > 0 or (l.retry_at > clock_timestamp()) is not true) then
         v_unlocked := v_unlocked + 1;
       end if;
       if v_unlocked > 0 and l.since is not null then
@@ -236,6 +240,7 @@ begin
       l.served := l.served + least(v_count, cardinality(v_found));
       l.turn := least(l.turn, clock_timestamp());
       l.limit_scope := null;
+      l.retry_at := null;
     end if;
     if l.since is not null then
       l.task := null;

@@ -10,7 +10,7 @@ returns escapement.due_lane[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   return array(
-    select ('', r.kind, r.channel, null, s.turn, 0, null, null)::due_lane
+    select new_lane('', r.kind, r.channel, null, s.turn)
     from route r cross join lateral (
       select turn, may_use_kind('claim', s.kind) as granted from stored_lane s
       where s.queue = f.queue and s.kind = r.kind and s.channel = r.channel and s.turn >= p_from
@@ -25,14 +25,14 @@ create or replace function escapement.match_stored_lanes(p_queue text, p_found e
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   with matched as materialized (
-    select (l.tenant, l.kind, l.channel, l.since, null, 0, null, null)::due_lane as lane, s.*
+    select new_lane(l.tenant, l.kind, l.channel, l.since, s.turn) as lane, s.*
     from (select tenant, kind, channel, min(since) as since from unnest(p_found) group by 1, 2, 3) l
       left join lateral (
         select s.ctid as row_id, s.turn, s.since > l.since as passed from stored_lane s
         where s.tenant = l.tenant and s.turn >= p_from
           -- As one value, so that the other index is not used.
           and array[s.queue, s.kind, s.channel] = array[p_queue, l.kind, l.channel]
-        limit 1) s on true
+        order by s.turn desc limit 1) s on true
   ),
   rewound as (
     update stored_lane s set since = (m.lane).since
@@ -45,66 +45,59 @@ begin
   from matched;
 end $$;
 
--- Takes at most p_limit lanes of some routes: those of p_tenants, and those of the tenants of the
--- first p_turns lanes. It takes a tenant's lanes together, because they share its weight.
-create or replace function escapement.take_stored_lanes(p_queue text, p_routes escapement.due_lane[],
-  p_tenants text[], p_turns int, p_limit int, p_from timestamptz) returns escapement.due_lane[]
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  c_now constant timestamptz := clock_timestamp();
-  v_lanes due_lane[];
-begin
-  with first as (
-    select s.* from unnest(p_routes) r cross join lateral (
-      select tenant, turn from stored_lane s
-      where s.queue = p_queue and s.kind = r.kind and s.channel = r.channel and s.turn between p_from and c_now
-      order by s.turn limit p_turns for update skip locked) s
-    order by s.turn limit p_turns
-  ),
-  taken as (
-    delete from stored_lane where ctid = any(array(
-      select s.ctid
-      from (select tenant from (table first union all select unnest(p_tenants), '-infinity') t
-            group by tenant order by min(turn)) t
-        cross join lateral (
-          select ctid from stored_lane s
-          where s.tenant = t.tenant and s.turn >= p_from
-            and (s.queue, s.kind, s.channel) in (select p_queue, kind, channel from unnest(p_routes) offset 0) is true
-          for update skip locked) s
-      limit p_limit))
-    returning *
-  )
-  select array_agg((tenant, kind, channel, since, turn, served, null, null)::due_lane) into v_lanes from taken;
-  return v_lanes;
-end $$;
-
 -- Takes the stored lanes whose turn has come, about as many as can be served, and at most p_most. New
--- lanes among p_lanes must not crowd them out. It also takes the lanes of p_tenants. p_routes are those
--- of stored_routes(), and p_full the refusals of limits.
+-- lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they share
+-- its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
+--
+-- A lane of p_waiting with an earlier turn is locked, perhaps by an open transaction. It is returned too.
 create or replace function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[],
-  p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limited boolean,
-  p_full escapement.claim_refusal[], p_tenants text[], p_most int, p_from timestamptz)
-returns escapement.due_lane[]
+  p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room,
+  p_limited boolean, p_full escapement.claim_refusal[], p_most int, p_from timestamptz,
+  out lanes escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limits constant claim_room := case when p_limited then room_of_limits(p_routes) end;
+  c_now constant timestamptz := clock_timestamp();
   v_turns int;
 begin
-  select array_agg(r.route), greatest(max(least(r.room, r.free + 1)),
-           (select count(*) from unnest(p_lanes) l where l.turn is null and l.tenant <> ''))
+  select array_agg(r.route), least(p_most, greatest(max(least(r.room, r.free + 1)),
+           (select count(*) from unnest(p_lanes) l where l.turn is null and l.tenant <> '')))
     into p_routes, v_turns
   from (select r as route, room_for(p_room, null, r.kind, r.channel, f.external) as room,
                room_for(c_limits, null, r.kind, r.channel, f.external) as free
         from unnest(p_routes) r
-        where (r.turn <= clock_timestamp() or p_tenants <> '{}')
-          and not exists (select from unnest(p_full) x where blocks(x, r))) r
+        where r.turn <= c_now and not exists (select from unnest(p_full) x where blocks(x, r))) r
   where r.room > 0;
-  return case when p_routes is not null then take_stored_lanes(f.queue, p_routes, p_tenants,
-    least(p_most, v_turns), p_most + cardinality(p_tenants), p_from) end;
+  if p_routes is null then
+    return;
+  end if;
+  with first as (
+    select s.* from unnest(p_routes) r cross join lateral (
+      select tenant, turn from stored_lane s
+      where s.queue = f.queue and s.kind = r.kind and s.channel = r.channel and s.turn between p_from and c_now
+      order by s.turn limit v_turns for update skip locked) s
+    order by s.turn limit v_turns
+  ),
+  taken as (
+    delete from stored_lane where ctid = any(array(
+      select s.ctid from (select tenant from first group by tenant order by min(turn)) t cross join lateral (
+        select ctid from stored_lane s
+        where s.tenant = t.tenant and s.turn >= p_from
+          and (s.queue, s.kind, s.channel) in (select f.queue, kind, channel from unnest(p_routes) offset 0) is true
+        for update skip locked) s
+      limit p_most))
+    returning *
+  )
+  select array_agg(new_lane(tenant, kind, channel, since, turn, served)) || nullif(array(
+           select w from unnest(p_waiting) w
+           where (w.turn >= (select min(turn) from first)) is not true
+             and (w.kind, w.channel) in (select kind, channel from unnest(p_routes))), '{}')
+    into lanes
+  from taken;
 end $$;
 
--- When a tenant's limit may have room again; null if it has room. The end of one of the tenant's tasks
--- and a change of the limit both end the wait, so it can be long.
+-- When a tenant's limit may have room again; null if it has room. The wait can be long, because
+-- wake_lanes() ends it.
 create or replace function escapement.tenant_room_at(p_tenant text) returns timestamptz
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
@@ -120,7 +113,7 @@ end $$;
 -- stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
 -- as many tasks as its weight.
 create or replace function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most int,
-  p_routes escapement.due_lane[], p_limited boolean, out kept escapement.due_lane[])
+  p_routes escapement.due_lane[], p_limited boolean, p_from timestamptz, out kept escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant timestamptz := clock_timestamp();
@@ -134,14 +127,14 @@ begin
                       or exists (select from unnest(p_routes) r where r.turn <= c_now)
                  then l.tenant = '' or l.turn is null and row_number() over (
                    order by l.tenant = '' or l.turn is not null, l.since) <= p_most
-                 else l.tenant <> '' and (p_routes = '{}' or (l.turn > c_now) is not true) end as stays
+                 else l.tenant <> '' and (p_routes = '{}' or (l.retry_at > c_now) is not true) end as stays
         from merged_lanes(p_lanes) l) l;
   if v_stored is null then
     return;
   end if;
   insert into stored_lane (queue, tenant, kind, channel, since, turn, served)
   select p_queue, l.tenant, l.kind, l.channel, l.since,
-         greatest(l.turn, t.room_at, case when l.turn is null or not t.keeps_turn then t.at end),
+         greatest(l.turn, p_from, t.room_at, case when l.turn is null or not t.keeps_turn then t.at end),
          case when t.keeps_turn then l.served else 0 end
   from (select t.*, clock_timestamp() as at, case when p_limited then tenant_room_at(t.tenant) end as room_at,
                t.served < coalesce((select weight from budget where tenant = t.tenant order by era desc limit 1), 1)
@@ -169,15 +162,3 @@ begin
   end loop;
   return b;
 end $$;
-
--- Ends the wait of a tenant's lanes when its limit changes.
-create or replace function escapement.wake_stored_lanes() returns trigger
-language plpgsql security definer set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
-begin
-  update stored_lane set turn = clock_timestamp() where ctid = any(array(
-    -- With "is true", the other index is not used.
-    select ctid from stored_lane where tenant = old.name and (turn > now()) is true for update skip locked));
-  return null;
-end $$;
-create or replace trigger tenant_limit_changed after update or delete on escapement.dispatch_limit
-  for each row when (old.scope = 'tenant') execute function escapement.wake_stored_lanes();

@@ -28,6 +28,11 @@ language sql immutable parallel safe
 return (l.tenant is null or l.tenant = p_tenant) and (l.kind is null or l.kind = p_kind)
   and (l.channel is null or l.channel = p_channel);
 
+create or replace function escapement.new_lane(p_tenant text, p_kind text, p_channel text, p_since timestamptz,
+  p_turn timestamptz default null, p_served int default 0, p_task bigint default null) returns escapement.due_lane
+language sql immutable parallel safe
+return (p_tenant, p_kind, p_channel, p_since, p_turn, p_served, null, null, p_task)::escapement.due_lane;
+
 -- The transactional channels.
 create or replace function escapement.local_channels() returns text[]
 language sql stable set search_path = escapement, pg_temp

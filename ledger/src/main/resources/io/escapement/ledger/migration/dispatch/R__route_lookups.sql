@@ -42,7 +42,7 @@ begin
       limit 1;
       if v_held then
         v_lanes := coalesce(v_lanes, array(
-          select (l.tenant, l.kind, l.channel, l.due_at, null, 0, null, null)::due_lane
+          select new_lane(l.tenant, l.kind, l.channel, l.due_at)
           from waiting_lanes(p_queue, ('', '', '')) l where l.due_at <= now()));
         select min(l.since) into due_since from unnest(v_lanes) l
         where l.kind = unserved.kind and l.channel = unserved.channel and l.tenant not in (select unnest(v_tenants));

@@ -1,6 +1,6 @@
 -- The column task.state has eight values, but a task has more states. internal_state() names them all.
--- Readers translate these names into their own words. Only queries that select a partial index test
--- the columns themselves.
+-- Readers translate these names into their own words. Claims, and queries that select a partial index,
+-- test the columns themselves.
 
 -- Whether a task is claimed, or was before.
 create or replace function escapement.was_claimed(t escapement.task) returns boolean

@@ -51,7 +51,7 @@ begin
       if v_open is null then
         v_open := announcers('claim');
         v_claimed := array(
-          select (tenant, kind, channel, null, null, null, null, id)::due_lane from task where state = 'CLAIMED');
+          select new_lane(tenant, kind, channel, null, p_task => id) from task where state = 'CLAIMED');
       end if;
       s.doubtful := array(select t.task from unnest(v_claimed) t
                           where in_lane(lane_of(s.scope, s.name), t.tenant, t.kind, t.channel));

@@ -2,10 +2,10 @@
 -- transaction may stay open.
 
 -- Finalizes the marks that workers of a queue have made in open_xacts, or from next_xact on. Without
--- these, it examines all claimed tasks. Returns them for the next call, and the tenants of the finalized
--- tasks. It uses the planner settings of its caller.
+-- these, it examines all claimed tasks. Returns them for the next call, and whether it has found a mark.
+-- It uses the planner settings of its caller.
 create or replace function escapement.finalize_worker_marks(p_queue text, p_kinds text[],
-  inout open_xacts bigint[], inout next_xact bigint, out tenants text[])
+  inout open_xacts bigint[], inout next_xact bigint, out busy boolean)
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limit constant int := 2000;
@@ -31,13 +31,13 @@ begin
       limit c_limit);
   end if;
   v_all := cardinality(v_marked) < c_limit;
-  tenants := '{}';
+  busy := v_marked <> '{}';
   v_locked := '{}';
-  if v_marked <> '{}' then
+  if busy then
     v_marked := array_remove(granted_tasks(v_marked), null);
     v_locked := fitting_marks(array(
       select id from task where id = any(v_marked) and lease_until is not null for update skip locked));
-    tenants := array(select distinct tenant from transition_each(v_locked, null));
+    perform transition_each(v_locked, null);
   end if;
   if v_all and cardinality(v_locked) = cardinality(v_marked) then
     next_xact := c_next;
@@ -83,7 +83,6 @@ declare
   v_read bigint := entries_read();
   v_cursor claim_cursor;
   v_marks record;
-  v_ended text[];
   v_expired timestamptz;
   v_started task[];
   v_leased bigint[] := '{}';
@@ -97,7 +96,6 @@ begin
   where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
 
   v_marks := finalize_worker_marks(p_queue, p_kinds, c_last.open_xacts, c_last.next_xact);
-  v_ended := v_marks.tenants;
   -- The next fetch reads from the same time on, because this one may skip locked tasks.
   v_expired := first_expiry(p_queue, p_kinds, case when c_rewinds then '-infinity' else c_last.expired_until end);
   if v_expired is not null and is_restricted('claim') then
@@ -105,8 +103,7 @@ begin
     v_expired := first_expiry(p_queue, v_kinds, v_expired);
   end if;
   if v_expired is not null then
-    v_ended := v_ended || array(
-      select distinct tenant from end_expired(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired));
+    perform end_expired(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired);
   end if;
   v_started := (take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started;
   v_read := entries_read() - v_read;
@@ -121,7 +118,7 @@ begin
            l.task_id, (c.progress).cursor
     from internal_claim(p_worker, p_worker, p_queue, p_kinds, c_channels, '{}',
         (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, true,
-        array(select id from unnest(v_started)), p_ended => v_ended, p_worker => true) c,
+        array(select id from unnest(v_started)), p_worker => true) c,
       lateral (select (c.leased).*) l
     where l.task_id is not null or (c.progress).read_until is not null
   loop
@@ -140,7 +137,7 @@ begin
   v_cursor.rewind_at := postponed_rewind(v_cursor, v_read, 0);
   -- While nothing happens, fetches write only now and then.
   if c_rewinds and may_rewind(v_cursor, clock_timestamp())
-     and v_leased = '{}' and v_ended = '{}' and not v_cursor.stored
+     and v_leased = '{}' and not v_marks.busy and not v_cursor.stored
      and v_cursor.lanes = '{}' and (c_last.cursor).lanes = '{}' and v_cursor.walked_to is null
      and not v_cursor.behind and c_last.stored_at > clock_timestamp() - interval '2 seconds' then
     return;
@@ -150,6 +147,7 @@ begin
   delete from worker_cursor where ctid = any(array(
     select ctid from worker_cursor
     where workers = c_workers and id between case when c_rewinds then 0 else c_last.id end and c_last.id
+      and current_setting('transaction_isolation') = 'read committed' -- otherwise the lock can fail
     for update skip locked));
 end $$;
 grant execute on function escapement.internal_worker_tasks to escapement_dispatcher;
