@@ -103,8 +103,9 @@ final class MainPath {
     says("accepted", submit("released", "work"));
     as(Role.DISPATCHER);
     String horizon =
-        "select task_id from escapement.horizon('default', '{%s}', null, 'infinity', 10) offset 1";
-    String task = rows(horizon.formatted(allSlots())).getFirst();
+        "select task_id from escapement.horizon('default', '{%s}', null, 'infinity', 10) offset 1"
+            .formatted(allSlots());
+    String task = rows(horizon).getFirst();
     says(task, "select task_id from escapement.claim_due('old', 'default', null, null, 10)");
     says(task, "select task_id from escapement.claimed_by('old', '{%s}')".formatted(task));
     says("HELD", "select escapement.fence(%s, 1)".formatted(task));
