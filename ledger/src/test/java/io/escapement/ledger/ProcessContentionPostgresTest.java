@@ -435,7 +435,10 @@ class ProcessContentionPostgresTest {
             LockSupport.parkNanos(second);
             return s.finish(token);
           }
-        } else if (s.claim(task) instanceof ClaimedTask claimed) {
+          continue;
+        }
+        ClaimedTask claimed = s.claim(task);
+        if (claimed != null) {
           LockSupport.parkNanos(second);
           return complete(worker, claimed) instanceof ObserveAnswer.Applied applied
               ? applied.state().name()
