@@ -157,7 +157,7 @@ class SameScenariosPostgresTest {
   @MethodSource("scenarios")
   void theLedgerAndStatusAreTheSame(Scenario scenario, Runner runner) {
     run(FUNCTIONS + "select define_kind('work', p_lease => '5 minutes', p_timeout => '1 hour')");
-    for (String statement : scenario.setUp().split(";")) {
+    for (String statement : scenario.setUp().split(";", -1)) {
       run(statement);
     }
     run(
