@@ -338,7 +338,7 @@ class TaskFinderPostgresTest {
     for (int turn = 0; turn < 20; turn++) {
       claimAfter(Duration.ofMillis(50), 9);
     }
-    return searches - 1;
+    return searches - 1L;
   }
 
   /** Starts, and answers the first search. */
