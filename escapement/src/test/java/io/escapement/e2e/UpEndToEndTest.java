@@ -223,9 +223,9 @@ class UpEndToEndTest {
     Result unknown = escapement.call("show", "/me", "2", "--ledger-url=" + ledger);
     assertThat(unknown.exit()).isEqualTo(1);
     assertThat(unknown.out()).startsWith("the ledger does not know 2 from /me: ");
-    // A killed broker may lose a transaction marker. The relay then warns, and repeats its events.
+    // A killed broker may lose a transaction marker. The relay and the views recover, and warn.
     assertThat(afterKill.logged().lines())
-        .filteredOn(line -> !line.contains("Kafka has lost a transaction marker of the relay"))
+        .filteredOn(line -> !line.contains("Kafka has lost a transaction marker"))
         .isEmpty();
   }
 
