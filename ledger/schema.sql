@@ -475,7 +475,6 @@ constraint limit_added TRIGGER DEFERRABLE INITIALLY DEFERRED
 CREATE UNIQUE INDEX dispatch_limit_pkey ON escapement.dispatch_limit USING btree (id)
 CREATE UNIQUE INDEX dispatch_limit_scope_name_key ON escapement.dispatch_limit USING btree (scope, name)
 CREATE CONSTRAINT TRIGGER limit_added AFTER INSERT ON escapement.dispatch_limit DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION escapement.publish_limit()
-CREATE TRIGGER tenant_limit_changed AFTER DELETE OR UPDATE ON escapement.dispatch_limit FOR EACH ROW WHEN ((old.scope = 'tenant'::text)) EXECUTE FUNCTION escapement.wake_lanes_of_limit()
 
 table escapement.effect (
   task_id bigint not null,
@@ -3452,8 +3451,12 @@ others.
 function escapement.claim(p_owner text, p_kinds text[], p_tasks bigint[], p_channels text[] DEFAULT NULL::text[], p_max_lost integer DEFAULT NULL::integer, p_waiter text DEFAULT NULL::text, p_limit integer DEFAULT NULL::integer)
   returns SETOF escapement.claim_answer
   language plpgsql, volatile, parallel unsafe, security definer
+  set enable_hashjoin=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a3e07147167b497c0cb420466fd29dfe
+  body f912ad2b13ad6ea6b0260a00deba4846
 grant execute to escapement_dispatcher
 comment Claims due tasks by id, if a worker with these kinds and channels can run them; see serves().
 Returns one row per existing task:
@@ -3500,7 +3503,7 @@ function escapement.clear_dispatch_limit(p_scope text, p_name text, p_reason tex
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 35427575a53e6980b5135f3769ecc3c6
+  body 3e477647c6bde0c90a4e3a6aefb4845d
 grant execute to escapement_operator
 comment Removes a limit. A limit that an application's code declares comes back at the application's next
 start. Returns CLEARED or NOT_LIMITED.
@@ -3653,7 +3656,7 @@ function escapement.count_due(p_tenant text, p_from timestamp with time zone, p_
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body bfcf38e15f5740f8f17cea4db5fa5267
+  body 63ee21d1ce2b65f663caf096d086599b
 comment Counts a tenant's waiting tasks that are due from p_from to p_to, up to p_limit. Null: all tenants.
 
 function escapement.count_occurrences(r escapement.recurrence, p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer, OUT occurrences bigint, OUT reached timestamp with time zone)
@@ -3721,7 +3724,7 @@ function escapement.current_cursor(c escapement.claim_cursor, p_pauses escapemen
   returns escapement.claim_cursor
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body e3055240cb726cc9f7588e161615762b
+  body 642358df77ccd739628396512f83f723
 comment The cursor with which a claim begins. A search starts over if older tasks may have become
 claimable: after a change of the pauses, a failover, a restore or a restart of the server.
 
@@ -4032,7 +4035,7 @@ function escapement.due_routes(p_queue text, p_kinds text[], p_channels text[], 
   set search_path=escapement, pg_temp
   body 4836a0bcf0a502fc048286798b4fd490
 comment The routes of a queue with tasks that are due from p_from to p_until. Each row has the earliest
-due time, and the way to find the tasks that a worker can claim:
+due time, and how to find the tasks that a worker can claim:
   ALL      it can claim all tasks of the route
   FILTER   read the route, and skip the few tasks of held tenants; see held_lanes()
   BY_LANE  held tenants have many tasks, so reading each lane is cheaper; see open_lanes()
@@ -4052,27 +4055,18 @@ comment The first task of a request, if it can be claimed now. Ingest calls this
 own process, in the statement that admits the request. It is volatile, so that it sees that
 admission.
 
+function escapement.due_times(r escapement.route, p_tenant text, p_from timestamp with time zone, p_until timestamp with time zone, p_limit bigint)
+  returns TABLE(due_at timestamp with time zone)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC ( SELECT t.due_at FROM escapement.task t WHERE ((due_times.p_tenant IS NULL) AND escapement.waits_in_route(t.*, (due_times.r).queue, (due_times.r).kind, (due_times.r).channel, due_times.p_from, due_times.p_until)) ORDER BY t.due_at LIMIT due_times.p_limit) UNION ALL ( SELECT t.due_at FROM escapement.task t WHERE ((due_times.p_tenant IS NOT NULL) AND escapement.waits_in_lane(t.*, (due_times.r).queue, due_times.p_tenant, (due_times.r).kind, (due_times.r).channel, due_times.p_from, due_times.p_until)) ORDER BY t.due_at LIMIT due_times.p_limit); END
+comment The first p_limit due times of those tasks. A null tenant stands for the whole route.
+
 function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject text)
   returns text[]
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body ea739a56aafb5459d41c7dc912c3b0b6
 comment The channels of a notification: those of the kind that the recipient has switched on.
-
-function escapement.end_expired(p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_leases_from timestamp with time zone, p_from timestamp with time zone)
-  returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
-  language plpgsql, volatile, parallel unsafe
-  set enable_bitmapscan=off
-  set enable_seqscan=off
-  set jit=off
-  set search_path=escapement, pg_temp
-  body 1e695268637be4cdc4b117cf66639aa6
-comment Ends the expired leases and the expired waiting tasks of a queue, at most p_limit of each. This
-includes paused tasks, and skips locked ones. Null slots or kinds mean all. It reads the leases from
-p_leases_from on, and the others from p_from on. Returns all these tasks with their new due times,
-after a first row without a task, whose "more" says whether a limit was reached.
-
-If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
 
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
@@ -4231,7 +4225,7 @@ function escapement.finalize_worker_marks(p_queue text, p_kinds text[], INOUT op
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8f5e8d948118c6e68890a5e04632ab9b
+  body 524e6f430f3efbc48f31ae1db2130ce6
 comment Finalizes the marks that workers of a queue have made in open_xacts, or from next_xact on. Without
 these, it examines all claimed tasks. Returns them for the next call, and whether it has found a mark.
 It uses the planner settings of its caller.
@@ -4311,7 +4305,7 @@ function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 317552df82f3ec107405cf0655eea80c
+  body 247e3dd00a6c1610b3c1ef698f202450
 grant execute to escapement_ingest
 comment Fires due schedules, at most p_limit, and skips locked ones. Returns the number of requests, and
 the microseconds until the next call has work: 0 if it may have work now, null if no schedule
@@ -4711,7 +4705,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 820e0f852ba3ef1645c077b1c76fc8ce
+  body 4457b01d3d0557b0bb49562beeebdfb3
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -4759,10 +4753,10 @@ function escapement.internal_claim_tasks(p_owner text, p_waiter text, p_tasks bi
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a7b2ec1d76dcddad8f1f1a38b16ad8e1
+  body 36fdab904d57bbec9aa43a7135a202ac
 grant execute to escapement_dispatcher
-comment Claims tasks by id, as lease_tasks() does. A dispatcher claims its suspects in this way. A task of
-a kind that the login may not claim is NOT_CLAIMABLE.
+comment Claims tasks by id, as lease_tasks() does. A dispatcher claims its suspects in this way. A task that
+the login may not claim gets no row.
 
 function escapement.internal_cron_warning(p_cron text)
   returns text
@@ -4912,16 +4906,33 @@ grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
 it.
 
-function escapement.internal_repeat_claim(p_owner text, p_queue text, p_age_millis bigint)
+function escapement.internal_reclaim(p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_leases_from timestamp with time zone, p_from timestamp with time zone)
+  returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 678254676c95488d736d1e863e9f9bd6
+grant execute to escapement_dispatcher
+comment Ends the expired leases and the expired waiting tasks of a queue, at most p_limit of each. This
+includes paused tasks, and skips locked ones. Null slots or kinds mean all. It reads the leases from
+p_leases_from on, and the others from p_from on. The first row has no task; its "more" says whether a
+limit was reached. The other rows are the tasks that wait again, if the login may claim them. Expiry
+depends only on time, so it needs no grant.
+
+If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
+
+function escapement.internal_repeat_claim(p_owner text, p_tasks bigint[])
   returns SETOF escapement.task_lease
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 6be0949cbe9c733664108176b4d573ca
+  body 00734084bb8ba7ca38b7f7f24066321b
 grant execute to escapement_dispatcher
-comment Repeats the leases of a claim whose answer was lost, and releases those that have expired since.
-p_owner must have been unique to that claim.
+comment Repeats the leases of a claim whose answer was lost; p_owner must have been unique to that claim. It
+reports those that have expired since as released, because no attempt was started.
 
 function escapement.internal_replace_task(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_subject text, p_due timestamp with time zone, p_delay interval, p_expires timestamp with time zone, p_ttl interval, p_traceparent text, p_baggage text, p_running text[])
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
@@ -4949,7 +4960,7 @@ function escapement.internal_report_worker(p_worker text, p_queue text, p_kinds 
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 0d93f5b1183528e2a667a7b0e2b496e3
+  body 1ca4f5d923b912481e45a59d84bcd1a0
 grant execute to escapement_dispatcher
 comment The work that worker_fetch() does every two seconds: it reports the worker. Returns
 stale_sessions(), or null if it ran less than two seconds ago.
@@ -5060,7 +5071,7 @@ function escapement.internal_timers(p_queue text, p_slots integer[], p_kinds tex
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3dfd10b948e4270e57e36c727e74df44
+  body 9a8268ea5db310b3ecb970ff094e528d
 grant execute to escapement_dispatcher
 comment The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
 the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
@@ -5075,7 +5086,7 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 809365edf79c158cdd0be4593bfc5494
+  body 411ec797b8ca94e6d6e4939641367e40
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
@@ -5127,7 +5138,7 @@ function escapement.is_held_open(p_task bigint, p_queue text, p_kind text, p_cha
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body c26c8fd54f38b64748d1896077e3062c
+  body f359dfacc2460981fe0c8dfb16aee512
 comment Whether a transaction that began more than a second ago has locked a task; a claim ends sooner.
 Without p_task, it examines a waiting task with this route and due time. It takes no lock itself.
 
@@ -5347,7 +5358,7 @@ function escapement.known_claims(p_tasks bigint[], p_attempts integer[], p_claim
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c811728d21d9df91045f28bb40c70e18
+  body bfda699ab1cbe35962fdb135cc284151
 grant execute to escapement_dispatcher
 comment p_tasks, with null for each attempt that was not claimed at the given time. A null time is not
 checked. After a failover or a restore that has lost commits, the same task id and attempt number
@@ -5395,7 +5406,7 @@ function escapement.lanes_of_routes(f escapement.claim_filter, p_after timestamp
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 509c4539fd7dc74baf59b8d74a312041
+  body bb094d5f52535a78dbf30a2a942f4c64
 comment The lanes of the first p_limit tasks of each route that became due after p_after and by p_until.
 It reads up to p_with_ties tasks if further ones have the same due time as the last.
 
@@ -5403,7 +5414,7 @@ function escapement.lanes_of_tenants(f escapement.claim_filter, p_tenants text[]
   returns escapement.due_lane[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body ad371a65186f7cd1b5017b01a58ed120
+  body c3dc2ad1a9e5bce3999c150cbe1d69db
 comment The lanes of some tenants with tasks that are due from p_since on, which has a time for each tenant.
 Costs one index look-up per route, and one per tenant and route with such tasks.
 
@@ -5417,10 +5428,8 @@ function escapement.lease_of(t escapement.task, p_routing text, p_timeout interv
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, baggage text)
   language sql, stable, parallel unsafe
   BEGIN ATOMIC SELECT (lease_of.t).id AS id, (lease_of.t).attempt AS attempt, (lease_of.t).tenant AS tenant, (lease_of.t).kind AS kind, (lease_of.t).channel AS channel, ((lease_of.t).slot)::integer AS slot, (lease_of.t).action AS action, (lease_of.t).uncertain AS uncertain, CASE WHEN (lease_of.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (lease_of.t).channel)).address WHEN ((lease_of.t).record_due IS NOT NULL) THEN escapement.record_address((lease_of.t).id, (lease_of.t).action, (lease_of.t).record_key, (lease_of.t).record_due) ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((lease_of.t).lease_until - (lease_of.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, lease_of.p_timeout) * (1000000)::double precision))::bigint AS int8, (lease_of.t).due_at AS due_at, (lease_of.t).claimed_at AS claimed_at, (lease_of.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((lease_of.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (lease_of.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (lease_of.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, i.baggage FROM escapement.intent i WHERE (i.id = (lease_of.t).intent_id) OFFSET 0; END
-comment The lease of a claimed task, with the columns of the type task_lease. It is inlined.
-
-Callers return it from a loop. Unlike "return query", that still works when a migration has
-appended an attribute to the type and not yet to this function.
+comment The lease of a claimed task, with the columns of the type task_lease. It is inlined. During an
+upgrade, the type can have more columns. "return query" would then fail, so callers use a loop.
 
 function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer, p_worker boolean DEFAULT false)
   returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal)
@@ -5428,7 +5437,7 @@ function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body 31a1650d7d0c7d89a35621d74a7aae4a
+  body e7822aab1b39a7e9d3f8f30ee65d019d
 comment Leases tasks that the login may claim; no other function does. Each existing task gets a row with
 either its lease or one of these reasons:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
@@ -5446,13 +5455,6 @@ p_waiter names the caller in all its calls, so that limits can keep a permit for
 p_tasks in order. With p_limit, at most that many tasks are leased or settled, and the other tasks
 may get no row. A p_worker, or a caller without p_waiter, may keep its transaction open.
 
-function escapement.leases_of(p_owner text, p_tasks bigint[])
-  returns SETOF escapement.task_lease
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 7fc90766dee66ce06026555ce7f456f6
-comment The running tasks among p_tasks that a claim has leased, if the login may claim them.
-
 function escapement.limit_backlogs()
   returns TABLE(state escapement.limit_state, due_since timestamp with time zone)
   language sql, stable, parallel unsafe
@@ -5460,7 +5462,7 @@ function escapement.limit_backlogs()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 39b5f8daaced7a9834255de1c378f4a0
+  body 0e926a04b9ae5d76ab8b09a309675a93
 comment The reached limits for which due tasks wait, at most a hundred, and the due time of the oldest task.
 Costs one index look-up per reached limit and route.
 
@@ -5609,7 +5611,7 @@ function escapement.lock_oldest(f escapement.claim_filter, l escapement.due_lane
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 342b13d43bb015fc070334e162f42c3b
+  body b6ff0f2c3c91338d666d55ac0791c24f
 comment Locks the oldest tasks of a whole route, and returns where to continue. A backlog of thousands of
 tenants is read much faster in this order than lane by lane. That is fair only while three in four
 tasks are of different tenants that are neither paused nor limited. Otherwise it returns nothing.
@@ -5768,9 +5770,8 @@ comment Merges the duplicates of each lane. It is inlined.
 
 function escapement.micros_until(p_at timestamp with time zone)
   returns bigint
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body b39811956fb5566c78f331ee5b2232cc
+  language sql, volatile, parallel unsafe
+  RETURN (GREATEST((0)::double precision, (date_part('epoch'::text, (p_at - clock_timestamp())) * (1000000)::double precision)))::bigint
 comment The time that is left until p_at; 0 if it has passed or is null.
 
 function escapement.minute_of(p_time timestamp with time zone)
@@ -6267,18 +6268,11 @@ so that two recipients never share a namespace.
 
 function escapement.reclaim(p_queue text, p_slots integer[], p_limit integer, p_from timestamp with time zone DEFAULT '-infinity'::timestamp with time zone)
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
-  language plpgsql, volatile, parallel unsafe, security definer
+  language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 37782b2690251f0160e14eb1ab689ef1
+  body 0b7221c86fe6a580aeea178f54557c3e
 grant execute to escapement_dispatcher
-comment Ends the expired leases and the expired waiting tasks of some slots, at most p_limit of each.
-This includes paused tasks, and skips locked ones. The first row has no task; its "more" says
-whether a limit was reached. The other rows are the tasks that wait again, with their due times,
-if the login may claim them. Expiry depends only on time, so any dispatcher does this for all
-kinds.
-
-If a task's rows or definitions make its transition fail, the task is quarantined with the
-reason. Leases that ended before p_from are skipped, because an old snapshot keeps them.
+comment internal_reclaim() for all kinds of some slots. Leases that ended before p_from are skipped.
 
 function escapement.record_action(p_action text, p_target text, p_reason text, p_result text)
   returns text
@@ -6363,7 +6357,7 @@ function escapement.redrive(p_task bigint, p_attempt integer, p_reason text DEFA
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 27efdf80c28fd63f3de671b3f5985cdf
+  body 84f76383bfec86ee72998ae7e47a9096
 grant execute to escapement_operator
 comment Schedules a quarantined task again, with all its retries. It is due at once. If an earlier
 call may have been accepted, it is due when that call can be queried or sent again, or it is
@@ -6404,13 +6398,6 @@ that the partition ended at the offset p_end, at the time p_at or later. If inge
 p_end, the tasks that were due by p_at are released. If p_at is less than a second ago, ingest
 has caught up, and later tasks are released too, unless they are about to be due.
 
-function escapement.release_lost_leases(p_owner text, p_tasks bigint[])
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body edc00286398a1638516b0138cb849356
-comment Reports a claim's expired leases among p_tasks as released, because no attempt was started.
-
 function escapement.renew(p_tasks bigint[], p_attempts integer[])
   returns TABLE(answer text, left_micros bigint)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -6433,7 +6420,7 @@ function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 92a138604fb1f931c5ec3a44791580b9
+  body e5f57d291566a64ec29021f60ea2c18a
 grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
@@ -6934,7 +6921,7 @@ function escapement.sample_backlog()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body dbe7a97bbb44d8c292866c4ceaec31b3
+  body 29236053bb25fc60e6a38ac8495b3bcf
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -7038,8 +7025,6 @@ function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channe
 comment Whether a worker with these kinds and channels can run a task; null means any. p_channels are the
 channels that the worker can call, for tasks of any kind. p_kinds are the kinds that it has
 handlers for; they matter for a transactional channel (p_local) only, or if p_channels is null.
-
-Without settings of its own, so that it can be inlined.
 
 function escapement.session_grants(p_kind text)
   returns SETOF escapement.kind_grant
@@ -7146,7 +7131,7 @@ function escapement.share_claim(f escapement.claim_filter, p_limited boolean, p_
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body add542d9def704c8fc73e459c45326a3
+  body 4ee02ab2cb0a04ce7c63db9cf5976ed0
 comment Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
 the lanes and the room that are left, and whether a lane could fill more of that room in the next round.
@@ -7201,7 +7186,7 @@ function escapement.stale_sessions()
   returns integer[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body c2e7d03efcece295d8a38f65f8239e98
+  body c3e872ea90aaf8611a5815e0c46beda2
 comment The login's sessions that are named after the token of an ended attempt. A frozen or hanging handler
 keeps its row locks there, and the task's next attempt would wait for them.
 
@@ -7265,7 +7250,7 @@ function escapement.store_limit(p_new escapement.dispatch_limit)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body ca51f53fc920d5e39c622af8dee7095e
+  body f91c1d20e236aaa2548fa493329f09ef
 comment Creates or replaces a limit. Returns CREATED, CHANGED, UNCHANGED or OVERRIDDEN. OVERRIDDEN means
 that p_new comes from an application and the stored limit from an operator. It locks and writes
 only if something changes.
@@ -7277,14 +7262,6 @@ function escapement.store_schedule(s escapement.schedule)
   body c118b4eee9c5bdecb8146f292afea9d9
 comment Stores a definition. Returns CREATED, CHANGED, UNCHANGED or REFUSED. REFUSED means that s is
 declared and the stored schedule is not. It locks and writes only if something changes.
-
-function escapement.stored_backlog(r escapement.due_lane, p_full escapement.claim_refusal[], p_got_none boolean)
-  returns escapement.lane_backlog
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body b3f2d639180b4ac9bb0ee3efbfa87fc1
-comment What a caller is told about the stored lanes of a route. After a claim without a task, it should
-pause, because another transaction may have locked them.
 
 function escapement.stored_request(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
@@ -7532,7 +7509,7 @@ function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 9cbfcd1071c80164048ecaf776f8af23
+  body d810d10e6d1a2a047bcd3a01585abc26
 grant execute to escapement_dispatcher
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -7586,8 +7563,20 @@ function escapement.waiting_lanes(p_queue text, p_after escapement.lane)
   returns TABLE(tenant text, kind text, channel text, due_at timestamp with time zone)
   language sql, stable, parallel unsafe
   BEGIN ATOMIC WITH RECURSIVE l AS ( SELECT (waiting_lanes.p_after).tenant AS tenant, (waiting_lanes.p_after).kind AS kind, (waiting_lanes.p_after).channel AS channel, NULL::timestamp with time zone AS due_at UNION ALL SELECT t.tenant, t.kind, t.channel, t.due_at FROM (l l_1 CROSS JOIN LATERAL ( SELECT t_1.tenant, t_1.kind, t_1.channel, t_1.due_at FROM escapement.task t_1 WHERE ((t_1.queue = waiting_lanes.p_queue) AND (ROW(t_1.tenant, t_1.kind, t_1.channel) > ROW(l_1.tenant, l_1.kind, l_1.channel)) AND (t_1.state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (t_1.due_at IS NOT NULL)) ORDER BY t_1.tenant, t_1.kind, t_1.channel, t_1.due_at LIMIT 1) t) ) SELECT l.tenant, l.kind, l.channel, l.due_at FROM l WHERE (l.due_at IS NOT NULL); END
-comment The lanes of a queue after p_after that have waiting tasks, in order, each with its first due time. It
-is inlined, and costs one index look-up for each row that the caller reads.
+comment The lanes of a queue after p_after that have waiting tasks, in order, each with its first due time.
+Costs one index look-up for each row that the caller reads.
+
+function escapement.waits_in_lane(t escapement.task, p_queue text, p_tenant text, p_kind text, p_channel text, p_from timestamp with time zone, p_until timestamp with time zone)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((t).queue = p_queue) AND ((t).tenant = p_tenant) AND ((t).kind = p_kind) AND ((t).channel = p_channel) AND (((t).due_at >= p_from) AND ((t).due_at <= p_until)) AND ((t).state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])))
+comment The same for a lane, with the index task_lane.
+
+function escapement.waits_in_route(t escapement.task, p_queue text, p_kind text, p_channel text, p_from timestamp with time zone, p_until timestamp with time zone)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((t).queue = p_queue) AND ((t).kind = p_kind) AND ((t).channel = p_channel) AND (((t).due_at >= p_from) AND ((t).due_at <= p_until)) AND ((t).state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND ((t).bytes >= 0))
+comment Whether a task of a route waits, and is due from p_from to p_until. "bytes" selects the index task_route.
 
 function escapement.wake_lanes(p_tenants text[], p_ended boolean)
   returns void
@@ -7599,12 +7588,6 @@ function escapement.wake_lanes(p_tenants text[], p_ended boolean)
   body 8515ba774c7c53f090b3c87bb60105b7
 comment Ends the wait of some tenants' stored lanes, because their limits may have room. The end of a task
 matters only to a concurrency limit. It waits for no lock.
-
-function escapement.wake_lanes_of_limit()
-  returns trigger
-  language plpgsql, volatile, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body 108eeb6fa4b43731418365ee03e7a213
 
 function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)
   returns timestamp with time zone
@@ -7766,7 +7749,7 @@ worker_finish() will fail) or LOST. lease_seconds is how long the lease still la
 function escapement.worker_id(p_worker text, p_queue text)
   returns uuid
   language sql, stable, parallel unsafe
-  RETURN (encode(substr(sha256(convert_to(concat_ws(' '::text, SESSION_USER, p_queue, p_worker), 'UTF8'::name)), 1, 16), 'hex'::text))::uuid
+  RETURN escapement.hash_key(concat_ws(' '::text, SESSION_USER, p_queue, p_worker))
 
 function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void

@@ -32,7 +32,7 @@ class ClaimAnswerPostgresTest {
         """
         prepare by_id as select (leased).task_id from internal_claim_tasks($1, null, array[$2::bigint], null, null, 0);
         prepare due as select split_part(token, ':', 2) from worker_fetch($1, 'default');
-        prepare repeated as select task_id from internal_repeat_claim($1, 'default', 0) where task_id = $2;
+        prepare repeated as select task_id from internal_repeat_claim($1, internal_tasks_of_claim($1, 'default', 0)) where task_id = $2;
         prepare released as select task_id from claimed_by($1, array[$2::bigint]);
         set plan_cache_mode = force_generic_plan""");
     assertClaimsWork();
@@ -59,7 +59,7 @@ class ClaimAnswerPostgresTest {
     for (String call :
         List.of(
             "(leased).colour from internal_claim_tasks('new', null, '{%s}', null, null, 0)",
-            "colour from internal_repeat_claim('new', 'default', 0)")) {
+            "colour from internal_repeat_claim('new', internal_tasks_of_claim('new', 'default', 0))")) {
       assertThat(worker.run("select " + call.formatted(task))).containsExactly("red");
     }
   }

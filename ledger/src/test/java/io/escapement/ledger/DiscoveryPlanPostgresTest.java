@@ -139,7 +139,10 @@ class DiscoveryPlanPostgresTest {
     String claim = "claim_tasks('w', " + DUE + ")";
     String claimed = "select count(*) from " + claim;
     buffers.put("claim", buffers("select", claim));
-    buffers.put("repeated claim", buffers(claimed, "internal_repeat_claim('w', 'default', 1000)"));
+    buffers.put(
+        "repeated claim",
+        buffers(
+            claimed, "internal_repeat_claim('w', internal_tasks_of_claim('w', 'default', 1000))"));
     buffers.put("renew", buffers(claimed, "renew(" + DUE + ", " + FIRST_ATTEMPTS + ")"));
     for (String seen : new String[] {"COMPLETED", "FAILED"}) {
       String observe =

@@ -45,7 +45,7 @@ class GrowthPostgresTest {
           timers                 | internal_timers('shop', :slots, null, null, now(), 'infinity', 10)
           claim by id            | claim_tasks(:id, (:tasks)[1:1], p_waiter => 'w')
           claim after a hint     | internal_claim(:id, 'w', 'shop', null, null, '{}', '(1,,,,,,,)', null, false, (:tasks)[2:2])
-          repeat the claim       | internal_repeat_claim(:id, 'shop', 0)
+          repeat the claim       | internal_repeat_claim(:id, internal_tasks_of_claim(:id, 'shop', 0))
           renew                  | renew(:tasks, '{1,1}')
           mark                   | internal_mark_one((:tasks)[1], 1, null, null, now(), null)
           finalize marks         | internal_finalize_marks((:tasks)[1:1])

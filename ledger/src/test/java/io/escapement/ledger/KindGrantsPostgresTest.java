@@ -87,11 +87,17 @@ class KindGrantsPostgresTest {
                 SHOP,
                 "select concat_ws(' ', answer, (leased).kind, (leased).tenant, (refused).kind, (refused).tenant) from claim_tasks('shop', %s)"
                     .formatted(tasks)))
-        .containsExactlyInAnyOrder(
-            "CLAIMED shop.close acme", "CLAIMED shop.mail acme", "NOT_CLAIMABLE", "NOT_CLAIMABLE");
+        .containsExactlyInAnyOrder("CLAIMED shop.close acme", "CLAIMED shop.mail acme");
     String due = "select kind from claim_next('due', 'default', 10, '{hr.pay}', '{local,mail}')";
     assertThat(as(SHOP, due)).isEmpty();
     assertThat(as(OPEN, due)).containsExactlyInAnyOrder("hr.pay", "hr.mail");
+  }
+
+  @Test
+  void theReleasedClaimRefusesOtherKindsAndSaysNothingAboutThem() throws SQLException {
+    String claim = "select concat_ws(' ', answer, kind, tenant) from claim('shop', null, %s)";
+    assertThat(as(SHOP, claim.formatted(submit("shop.close", "hr.pay"))))
+        .containsExactlyInAnyOrder("CLAIMED shop.close acme", "NOT_CLAIMABLE");
   }
 
   @Test
@@ -102,7 +108,7 @@ class KindGrantsPostgresTest {
 
     for (String call :
         List.of(
-            "internal_repeat_claim('hr', 'default', 0)",
+            "internal_repeat_claim('hr', internal_tasks_of_claim('hr', 'default', 0))",
             "claimed_by('hr')",
             "claimed_by('hr', %s)".formatted(tasks))) {
       assertThat(as(SHOP, "select kind from " + call)).containsExactly("shop.close");

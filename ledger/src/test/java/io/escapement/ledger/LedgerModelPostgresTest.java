@@ -224,8 +224,8 @@ class LedgerModelPostgresTest {
             "else coalesce(u.seen, 'COMPLETED') end",
             Set.of(Feature.MARKS)),
         new Guard("lock_task", "state_of(t)", "t.state", Set.of(Feature.MARKS), 36),
-        new Guard("end_expired", "lease_until between p_leases_from and now()", "false"),
-        new Guard("redrive", "v_task.attempt is distinct from p_attempt", "false", Set.of(), 29),
+        new Guard("internal_reclaim", "lease_until between p_leases_from and now()", "false"),
+        new Guard("redrive", "t.attempt is distinct from p_attempt", "false", Set.of(), 29),
         // An undecided replay hides the task from a reschedule.
         new Guard(
             "reschedule_for",

@@ -88,7 +88,7 @@ class LimitLocksPostgresTest {
       assertThat(
               kind.equals("call")
                   ? open.run(
-                      "select from claim_tasks('w', array(select id from task where kind = 'call')) where answer = 'CLAIMED'")
+                      "select from claim('w', null, array(select id from task where kind = 'call')) where answer = 'CLAIMED'")
                   : claim(open, kind, 1))
           .hasSize(1);
     }

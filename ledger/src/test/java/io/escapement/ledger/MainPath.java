@@ -77,7 +77,7 @@ final class MainPath {
       says("RENEWED", "select answer from escapement.renew('{%s}', '{1}')".formatted(task));
       says(
           task,
-          "select task_id from escapement.internal_repeat_claim('w/1', 'default', 0) order by 1 limit 1");
+          "select task_id from escapement.internal_repeat_claim('w/1', escapement.internal_tasks_of_claim('w/1', 'default', 0)) order by 1 limit 1");
       rows(
           "select escapement.internal_mark_one(%s, 1, null, null, pg_catalog.now(), null)"
               .formatted(task));
@@ -85,7 +85,9 @@ final class MainPath {
           .isEmpty();
       says("COMPLETED", "select escapement.outcome(%s, 1)".formatted(task));
     }
-    assertThat(rows("select task_id from escapement.internal_repeat_claim('w/1', 'default', 0)"))
+    assertThat(
+            rows(
+                "select task_id from escapement.internal_repeat_claim('w/1', escapement.internal_tasks_of_claim('w/1', 'default', 0))"))
         .isEmpty();
   }
 

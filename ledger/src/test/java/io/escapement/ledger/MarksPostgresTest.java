@@ -59,7 +59,7 @@ class MarksPostgresTest {
           status from task_summaries                            | RUNNING   | DONE
           max(event) from history('/test', 'a')                 | CLAIMED   | DONE
           count(*) from in_flight                               | 1         | 0
-          count(*) from internal_repeat_claim('me', 'default', 0) | 1         | 0
+          count(*) from internal_repeat_claim('me', internal_tasks_of_claim('me', 'default', 0)) | 1         | 0
           free from limit_state                                 | 0         | 1
           """)
   void everybodySeesTheMark(String query, String before, String after) {

@@ -156,6 +156,7 @@ class RolesPostgresTest {
           entry("internal_claim", Set.of(DISPATCHER)),
           entry("internal_claim_tasks", Set.of(DISPATCHER)),
           entry("internal_repeat_claim", Set.of(DISPATCHER)),
+          entry("internal_reclaim", Set.of(DISPATCHER)),
           entry("internal_timers", Set.of(DISPATCHER)),
           entry("internal_claim_next", Set.of(DISPATCHER)),
           entry("internal_due_lanes", Set.of(DISPATCHER)),

@@ -406,7 +406,7 @@ class TaskLifePostgresTest {
     String login = "shop_" + UUID.randomUUID().toString().substring(0, 8);
     db.execute(
         """
-        create role %1$s login in role escapement_dispatcher, escapement_app;
+        create role %1$s login in role escapement_app, escapement_dispatcher;
         create schema authorization %1$s;
         select escapement.grant_source('%1$s', '/source');
         create table %1$s.booking (id text);

@@ -37,6 +37,7 @@ class TaskFinderPostgresTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Set<Integer> ALL = Set.copyOf(TestLedger.ALL_SLOTS);
   private static final String CLAIM = "internal_claim";
+  private static final String RECLAIM = "internal_reclaim";
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestClock clock = TestClock.manual();
@@ -95,7 +96,7 @@ class TaskFinderPostgresTest {
     db.submit(db.ingest(), request("a").dueAt(Instant.now().plusSeconds(2)).build());
     start(ALL, 1_000, Duration.ofMinutes(30), System::nanoTime);
     await().pollInSameThread().until(() -> claim(9).size() == 1);
-    assertThat(calls("reclaim")).isOne();
+    assertThat(calls(RECLAIM)).isOne();
   }
 
   @Tag("long")
@@ -136,20 +137,20 @@ class TaskFinderPostgresTest {
     db.execute("update escapement.task set lease_until = now() + interval '10 minutes'");
     start(ALL, 1_000, Duration.ofMinutes(30), clock);
     claimAfter(Duration.ofMinutes(5), 9);
-    assertThat(calls("reclaim")).isOne();
+    assertThat(calls(RECLAIM)).isOne();
     claimAfter(Duration.ofMinutes(6), 9);
-    assertThat(calls("reclaim")).isEqualTo(2);
+    assertThat(calls(RECLAIM)).isEqualTo(2);
     assertThat(db.column("select state || ' ' || attempt from escapement.task"))
         .containsExactly("CLAIMED 1");
   }
 
   @Test
   void aSlowSweepIsFollowedByAWholePause() {
-    start(ALL, 1_000, SECOND, () -> clock.getAsLong() + 2 * SECOND.toNanos() * calls("reclaim"));
+    start(ALL, 1_000, SECOND, () -> clock.getAsLong() + 2 * SECOND.toNanos() * calls(RECLAIM));
     claimAfter(SECOND.minusMillis(1), 9);
-    assertThat(calls("reclaim")).isOne();
+    assertThat(calls(RECLAIM)).isOne();
     claimAfter(Duration.ofMillis(1), 9);
-    assertThat(calls("reclaim")).isEqualTo(2);
+    assertThat(calls(RECLAIM)).isEqualTo(2);
   }
 
   @Test
@@ -189,6 +190,26 @@ class TaskFinderPostgresTest {
     startEmpty(ALL);
     overdue(1, "acme", 3);
     finder.hint(hint());
+    loseClaim();
+    assertThat(claim(9)).hasSize(1);
+  }
+
+  /** A search that went on from its cursor would take many sweeps to pass the timers' lanes. */
+  @Test
+  void behindABacklogTheSearchAfterAFailedClaimStartsOver() {
+    overdue(200, "busy", 3);
+    overdue(900, "timers", 3);
+    db.execute(
+        "update escapement.task set tenant = id, due_at = now() + '1 day' where tenant = 'timers'");
+    start(ALL);
+    assertThat(claim(1)).hasSize(1);
+    overdue(1, "acme", 3);
+    finder.hint(hint());
+    loseClaim();
+    assertThat(claim(9)).extracting(ClaimedTask::tenant).contains("acme");
+  }
+
+  private void loseClaim() {
     assertThatIllegalStateException()
         .isThrownBy(
             () ->
@@ -197,7 +218,6 @@ class TaskFinderPostgresTest {
                     next -> {
                       throw new IllegalStateException("lost");
                     }));
-    assertThat(claim(9)).hasSize(1);
   }
 
   @Test

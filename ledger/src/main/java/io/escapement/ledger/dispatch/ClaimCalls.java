@@ -74,6 +74,10 @@ public final class ClaimCalls {
               attributes("backlog", "tenant kind channel limit_scope wait_micros"),
               attributes("progress", "read_until search_micros"));
 
+  private static final String REPEAT_CLAIM =
+      "select %s from escapement.internal_repeat_claim(?, escapement.internal_tasks_of_claim(?, ?, ?)) leased"
+          .formatted(LEASE);
+
   private final Sql sql;
 
   ClaimCalls(Sql sql) {
@@ -167,11 +171,7 @@ public final class ClaimCalls {
    */
   public List<ClaimedTask> claimedBy(String owner, String queue, Duration age) {
     return sql.list(
-        ClaimedTask.class,
-        "select " + LEASE + " from escapement.internal_repeat_claim(?, ?, ?) leased",
-        storable(owner),
-        queue,
-        age.toMillis());
+        ClaimedTask.class, REPEAT_CLAIM, storable(owner), storable(owner), queue, age.toMillis());
   }
 
   /** Whether a rate over all dispatchers applies to any of the tasks. */

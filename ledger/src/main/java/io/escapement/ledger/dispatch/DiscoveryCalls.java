@@ -30,7 +30,8 @@ public final class DiscoveryCalls {
     List<ReclaimRow> rows =
         sql.list(
             ReclaimRow.class,
-            "select more, task_id, tenant, slot, due_at, false from escapement.reclaim(?, ?, ?, ?)",
+            "select more, task_id, tenant, slot, due_at, false"
+                + " from escapement.internal_reclaim(?, ?, null, ?, ?, '-infinity')",
             queue,
             Sql.array("int4", slots),
             limit,

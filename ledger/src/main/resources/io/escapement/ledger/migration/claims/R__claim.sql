@@ -7,15 +7,12 @@ create or replace function escapement.current_cursor(c escapement.claim_cursor,
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_pauses constant bigint := hashtextextended(p_pauses::text, 0);
-  v_server text := c.server;
+  c_server constant text := case when not p_search then c.server else extract(epoch from pg_postmaster_start_time())
+    || '/' || (select oid from pg_database where datname = current_database()) end;
 begin
-  if p_search then
-    select extract(epoch from pg_postmaster_start_time()) || '/' || oid into v_server
-    from pg_database where datname = current_database();
-  end if;
-  if c.pauses is distinct from c_pauses or c.server is distinct from v_server then
+  if c.pauses is distinct from c_pauses or c.server is distinct from c_server then
     return (coalesce(c.lanes, '{}'), c.stored is true, '-infinity', '-infinity', true, null, null, null, null, null,
-      c_pauses, v_server)::claim_cursor;
+      c_pauses, c_server)::claim_cursor;
   end if;
   return c;
 end $$;
@@ -212,7 +209,10 @@ begin
   end loop;
   foreach l in array v_routes loop
     c.first_turn := least(c.first_turn, l.turn);
-    backlog := stored_backlog(l, v_full, p_room.tasks = c_wanted);
+    -- After a claim without a task, the caller pauses, because another transaction may have locked the lanes.
+    select null, l.kind, l.channel, coalesce(max(x.limit_scope), case when l.turn > clock_timestamp() then 'tenant' end),
+           greatest(micros_until(l.turn), coalesce(max(x.retry_micros), case when p_room.tasks = c_wanted then 50000 end))
+      into backlog from unnest(v_full) x where blocks(x, l);
     return next;
   end loop;
   backlog := null;

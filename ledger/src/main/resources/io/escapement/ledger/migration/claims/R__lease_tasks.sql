@@ -1,7 +1,5 @@
--- The lease of a claimed task, with the columns of the type task_lease. It is inlined.
---
--- Callers return it from a loop. Unlike "return query", that still works when a migration has
--- appended an attribute to the type and not yet to this function.
+-- The lease of a claimed task, with the columns of the type task_lease. It is inlined. During an
+-- upgrade, the type can have more columns. "return query" would then fail, so callers use a loop.
 drop function if exists escapement.lease_of;
 create or replace function escapement.lease_of(t escapement.task, p_routing text, p_timeout interval)
 returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
@@ -87,13 +85,6 @@ begin
     raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
   end if;
   if c_commanded <> '{}' then
-    for refused in
-      select t.id, case when t.state <= 'UNKNOWN' and t.due_at is not null then 'NOT_DUE' else 'NOT_CLAIMABLE' end,
-             t.state, t.tenant, t.kind, t.channel, t.slot, greatest(t.due_at, now() + interval '250 milliseconds')
-      from task t where t.id = any(c_commanded)
-    loop
-      return next;
-    end loop;
     p_tasks := array(select u.id from unnest(p_tasks) u(id) where u.id <> all(c_commanded));
   end if;
 
@@ -109,7 +100,7 @@ begin
     foreach refused in array coalesce(v_limited, '{}') loop
       return next;
     end loop;
-    if p_tasks = '{}' then
+    if p_tasks = '{}' and c_commanded = '{}' then
       return;
     end if;
   end if;
@@ -148,16 +139,15 @@ begin
     return next;
     v_leased := v_leased + 1;
   end loop;
-  if p_waiter is null and v_leased > 0 then
-    perform limit_open_claim(v_allowed, v_taken_at is not null);
-  end if;
-  if v_leased = cardinality(p_tasks) then
+  if v_leased = cardinality(p_tasks) + cardinality(c_commanded) then
     return;
   end if;
 
   leased := null;
   for refused in
-    select t.id, coalesce(o.obstacle, 'NOT_CLAIMABLE'), t.state, t.tenant, t.kind, t.channel, t.slot, t.due_at,
+    select t.id, case when t.id = any(c_commanded) and t.state <= 'UNKNOWN' and t.due_at is not null then 'NOT_DUE'
+                      else coalesce(o.obstacle, 'NOT_CLAIMABLE') end, t.state, t.tenant, t.kind, t.channel, t.slot,
+           greatest(t.due_at, case when t.id = any(c_commanded) then now() + interval '250 milliseconds' end),
            case when o.obstacle = 'SUSPECT' then lost_leases(t.id) end,
            -- A lost OPAQUE call is parked. A lost QUERYABLE one needs a try for its query too.
            case when o.obstacle = 'SUSPECT' then case c.contract
@@ -165,7 +155,7 @@ begin
     from task t left join lateral (select * from kind where name = t.kind offset 0) k on true
       left join channel c on c.name = t.channel,
       lateral (select * from task_obstacle(t, k, c, p_kinds, p_channels, p_pauses, p_max_lost, now()) offset 0) o
-    where t.id = any(p_tasks) and t.lease_owner is distinct from p_owner
+    where t.id = any(p_tasks || c_commanded) and t.lease_owner is distinct from p_owner
     order by t.id
   loop
     if is_final_obstacle(refused.reason) then
@@ -191,8 +181,8 @@ begin
   end if;
 end $$;
 
--- Claims tasks by id, as lease_tasks() does. A dispatcher claims its suspects in this way. A task of
--- a kind that the login may not claim is NOT_CLAIMABLE.
+-- Claims tasks by id, as lease_tasks() does. A dispatcher claims its suspects in this way. A task that
+-- the login may not claim gets no row.
 create or replace function escapement.internal_claim_tasks(p_owner text, p_waiter text, p_tasks bigint[],
   p_kinds text[], p_channels text[], p_max_lost int, p_limit int default null)
 returns table (leased escapement.task_lease, refused escapement.claim_refusal)
@@ -201,20 +191,8 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_hashjoin = off set jit = off
   set plan_cache_mode = force_generic_plan
 as $$
-declare
-  c_granted constant bigint[] := granted_tasks(p_tasks);
 begin
-  if c_granted <> p_tasks then
-    for refused in
-      select t.id, 'NOT_CLAIMABLE' from task t
-      where t.id = any(array(select unnest(p_tasks) except select unnest(c_granted)))
-        -- A granted task may have appeared since. It gets no answer, so that the caller asks again.
-        and granted_tasks(array[t.id]) <> array[t.id]
-    loop
-      return next;
-    end loop;
-  end if;
-  return query select l.* from current_pauses() p,
-    lease_tasks(p_owner, p_waiter, array_remove(c_granted, null), p_kinds, p_channels, p, p_max_lost, p_limit) l;
+  return query select l.* from current_pauses() p, array_remove(granted_tasks(p_tasks), null) granted,
+    lease_tasks(p_owner, p_waiter, granted, p_kinds, p_channels, p, p_max_lost, p_limit) l;
 end $$;
 grant execute on function escapement.internal_claim_tasks to escapement_dispatcher;

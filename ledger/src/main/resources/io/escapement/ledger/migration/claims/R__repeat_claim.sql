@@ -1,30 +1,3 @@
--- The running tasks among p_tasks that a claim has leased, if the login may claim them.
-create or replace function escapement.leases_of(p_owner text, p_tasks bigint[]) returns setof escapement.task_lease
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  c_granted constant bigint[] := granted_tasks(p_tasks);
-  v_lease task_lease;
-begin
-  for v_lease in
-    select l.*
-    from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
-      lease_of(t, k.routing, c.timeout) l
-    where t.id = any(c_granted) and t.lease_owner = p_owner and state_of(t) = 'CLAIMED'
-    order by t.due_at, t.id
-  loop
-    return next v_lease;
-  end loop;
-end $$;
-
--- Reports a claim's expired leases among p_tasks as released, because no attempt was started.
-create or replace function escapement.release_lost_leases(p_owner text, p_tasks bigint[]) returns void
-language plpgsql set search_path = escapement, pg_temp as $$
-begin
-  perform observe(array_agg(task_id), array_agg(number), array_agg('RELEASED'::text)) from attempt
-  where task_id = any(p_tasks) and worker = p_owner and outcome = 'LEASE_EXPIRED'
-  having count(*) > 0;
-end $$;
-
 -- The tasks that a claim has leased, which was sent less than p_age_millis ago.
 create or replace function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
 returns bigint[]
@@ -39,20 +12,27 @@ as $$
 $$;
 grant execute on function escapement.internal_tasks_of_claim to escapement_dispatcher;
 
--- Repeats the leases of a claim whose answer was lost, and releases those that have expired since.
--- p_owner must have been unique to that claim.
-create or replace function escapement.internal_repeat_claim(p_owner text, p_queue text, p_age_millis bigint)
+-- Repeats the leases of a claim whose answer was lost; p_owner must have been unique to that claim. It
+-- reports those that have expired since as released, because no attempt was started.
+create or replace function escapement.internal_repeat_claim(p_owner text, p_tasks bigint[])
 returns setof escapement.task_lease
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
   set enable_seqscan = off set jit = off
 as $$
 declare
-  c_tasks constant bigint[] := internal_tasks_of_claim(p_owner, p_queue, p_age_millis);
+  c_granted constant bigint[] := granted_tasks(p_tasks);
   v_lease task_lease;
 begin
-  perform release_lost_leases(p_owner, c_tasks);
-  for v_lease in select * from leases_of(p_owner, c_tasks) loop
+  perform observe(array_agg(task_id), array_agg(number), array_agg('RELEASED'::text)) from attempt
+  where task_id = any(c_granted) and worker = p_owner and outcome = 'LEASE_EXPIRED'
+  having count(*) > 0;
+  for v_lease in
+    select l.* from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+      lease_of(t, k.routing, c.timeout) l
+    where t.id = any(c_granted) and t.lease_owner = p_owner and state_of(t) = 'CLAIMED'
+    order by t.due_at, t.id
+  loop
     return next v_lease;
   end loop;
 end $$;

@@ -49,9 +49,7 @@ begin
       from (select t.tenant, count(*) as tasks, min(t.due_at) as first, max(t.due_at) as last
             from (select * from (
                     select t.tenant, t.due_at from task t
-                    where t.queue = f.queue and t.kind = o.kind and t.channel = o.channel
-                      and t.due_at > p_after and t.due_at <= p_until
-                      and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+                    where waits_in_route(t, f.queue, o.kind, o.channel, p_after + interval '1 microsecond', p_until)
                       and has_expired(t.expires_at, t.uncertain, t.record_due, now()) is not true
                     order by t.due_at fetch first p_limit rows with ties) t
                   limit p_with_ties) t
@@ -151,26 +149,14 @@ create or replace function escapement.lanes_of_tenants(f escapement.claim_filter
   p_since bigint[]) returns escapement.due_lane[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
-  v_first bigint;
-  v_one bigint;
+  c_first constant bigint := case when cardinality(p_since) > 1 then (select min(s) from unnest(p_since) s) end;
 begin
-  foreach v_one in array p_since loop
-    v_first := least(v_first, v_one);
-  end loop;
   return array(
     select new_lane(l.tenant, r.kind, r.channel, l.due_at)
     from route r cross join lateral (
       select p_tenants[i] as tenant, t.due_at
-      from generate_subscripts(p_tenants, 1) i cross join lateral (
-        select t.due_at from task t
-        where t.queue = f.queue and t.tenant = p_tenants[i] and t.kind = r.kind and t.channel = r.channel
-          and t.due_at between from_micros(p_since[i]) and now() and t.state in ('SCHEDULED', 'UNKNOWN')
-        order by t.due_at limit 1) t
-      where cardinality(p_tenants) = 1 or (
-        select true from task t
-        where t.queue = f.queue and t.kind = r.kind and t.channel = r.channel
-          and t.due_at between from_micros(v_first) and now() and t.state in ('SCHEDULED', 'UNKNOWN')
-          and t.bytes >= 0
-        order by t.due_at limit 1)) l
+      from generate_subscripts(p_tenants, 1) i, due_times(r, p_tenants[i], from_micros(p_since[i]), now(), 1) t
+      where c_first is null or (select true from due_times(r, null, from_micros(c_first), now(), 1))
+      offset 0) l
     where r.queue = f.queue and is_open_lane(f, null, r.kind, r.channel));
 end $$;

@@ -79,10 +79,8 @@ end $$;
 
 -- The time that is left until p_at; 0 if it has passed or is null.
 create or replace function escapement.micros_until(p_at timestamptz) returns bigint
-language plpgsql set search_path = escapement, pg_temp as $$
-begin
-  return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000);
-end $$;
+language sql
+return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000)::bigint;
 
 -- Returns each lane once, with its number of tasks; null if it has no room. A lane's weight is that of
 -- its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
@@ -145,9 +143,7 @@ begin
                is_open_lane(f, t.tenant, l.kind, l.channel) and not (p_limited and exists (
                  select from dispatch_limit where scope = 'tenant' and name = t.tenant)) as free
         from task t
-        where t.queue = f.queue and t.kind = l.kind and t.channel = l.channel
-          and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-          and t.id not in (select unnest(p_chosen))
+        where waits_in_route(t, f.queue, l.kind, l.channel, l.since, now()) and t.id not in (select unnest(p_chosen))
         order by t.due_at limit p_limit) t;
   tasks := array(select id from task where id = any(tasks) and state <= 'UNKNOWN' for update skip locked);
   since := case when tasks <> '{}' then since end;
@@ -165,7 +161,6 @@ declare
   v_lanes due_lane[] := lanes;
   v_counts int[];
   v_granted text[] := '{}';
-  v_denied text[] := '{}';
   v_room int;
   v_count int;
   v_unlocked int;
@@ -184,10 +179,7 @@ begin
     l := v_lanes[i];
     continue when not is_open_lane(f, l.tenant, l.kind, l.channel);
     if l.kind <> all(v_granted) then
-      if l.kind = any(v_denied) or not may_use_kind('claim', l.kind) then
-        v_denied := v_denied || l.kind;
-        continue;
-      end if;
+      continue when not may_use_kind('claim', l.kind);
       v_granted := v_granted || l.kind;
     end if;
     v_room := case when v_counts is not null and v_counts[i] is null or l.tenant = '' and not p_routes then 0
@@ -208,8 +200,7 @@ begin
         select coalesce(array_agg(t.id), '{}'), case when count(*) = v_count then max(t.due_at) end
           into v_found, l.since
         from (select t.id, t.due_at from task t
-              where t.queue = f.queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
-                and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN')
+              where waits_in_lane(t, f.queue, l.tenant, l.kind, l.channel, l.since, now())
                 and has_expired(t.expires_at, t.uncertain, t.record_due, now()) is not true
                 and (p_refused is null or t.id <> all(p_refused) and is_worth_choosing(t, p_max_lost))
               order by t.due_at limit v_count for update skip locked) t;
@@ -223,8 +214,7 @@ begin
         select v_found || array_agg(t.id), case when count(*) = v_unlocked then max(t.due_at) end
           into v_found, l.since
         from (select t.id, t.due_at from task t
-              where t.queue = f.queue and t.tenant = l.tenant and t.kind = l.kind and t.channel = l.channel
-                and t.due_at between l.since and now() and t.state in ('SCHEDULED', 'UNKNOWN')
+              where waits_in_lane(t, f.queue, l.tenant, l.kind, l.channel, l.since, now())
                 and t.id <> all(v_found) and has_expired(t.expires_at, t.uncertain, t.record_due, now()) is not true
                 and (p_refused is null or t.id <> all(p_refused) and is_worth_choosing(t, p_max_lost))
               order by t.due_at limit v_unlocked) t;

@@ -143,22 +143,3 @@ begin
               group by l.tenant order by min(l.turn), min(l.since)) t) t,
     unnest(t.lanes) l;
 end $$;
-
--- What a caller is told about the stored lanes of a route. After a claim without a task, it should
--- pause, because another transaction may have locked them.
-create or replace function escapement.stored_backlog(r escapement.due_lane, p_full escapement.claim_refusal[],
-  p_got_none boolean) returns escapement.lane_backlog
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  b lane_backlog := (null, r.kind, r.channel, case when r.turn > clock_timestamp() then 'tenant' end,
-    greatest(micros_until(r.turn), case when p_got_none then 50000 end));
-  x claim_refusal;
-begin
-  foreach x in array coalesce(p_full, '{}') loop
-    if blocks(x, r) then
-      b.limit_scope := x.limit_scope;
-      b.wait_micros := greatest(micros_until(r.turn), x.retry_micros);
-    end if;
-  end loop;
-  return b;
-end $$;

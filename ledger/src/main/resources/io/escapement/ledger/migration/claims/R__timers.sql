@@ -11,12 +11,7 @@ as $$
 #variable_conflict use_column
 declare
   c_granted constant text[] := case when is_restricted('claim') then kinds_with_right('claim', array(
-    select r.kind from route r cross join lateral (
-      select from task t
-      where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
-        and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-      order by t.due_at limit 1) t
-    where r.queue = p_queue
+    select r.kind from route r, due_times(r, null, p_from, p_until, 1) where r.queue = p_queue
     union
     select kind from task where queue = p_queue and state = 'CLAIMED' and lease_until between p_from and p_until)) end;
   c_local constant text[] := local_channels();
@@ -26,8 +21,7 @@ begin
     select t.id, t.tenant, t.slot::int, t.due_at, false
     from route r cross join lateral (
       select t.id, t.tenant, t.slot, t.due_at from task t
-      where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel and t.slot = any(p_slots)
-        and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+      where waits_in_route(t, p_queue, r.kind, r.channel, p_from, p_until) and t.slot = any(p_slots)
         and (t.tenant = any(c_pauses.tenants)) is not true
       order by t.due_at limit p_limit) t
     where r.queue = p_queue and (r.kind = any(c_granted)) is not false

@@ -9,12 +9,3 @@ begin
     where current_setting('transaction_isolation') = 'read committed'
       and (not p_ended or (select concurrency from dispatch_limit where scope = 'tenant' and name = t.name) > 0)));
 end $$;
-
-create or replace function escapement.wake_lanes_of_limit() returns trigger
-language plpgsql security definer set search_path = escapement, pg_temp as $$
-begin
-  perform wake_lanes(array[old.name], false);
-  return null;
-end $$;
-create or replace trigger tenant_limit_changed after update or delete on escapement.dispatch_limit
-  for each row when (old.scope = 'tenant') execute function escapement.wake_lanes_of_limit();

@@ -36,11 +36,32 @@ create or replace function escapement.claim(p_owner text, p_kinds text[], p_task
   p_channels text[] default null, p_max_lost int default null, p_waiter text default null,
   p_limit int default null)
 returns setof escapement.claim_answer
-language plpgsql security definer set search_path = escapement, pg_temp as $$
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_hashjoin = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+declare
+  v_leased bigint[];
+  a claim_answer;
 begin
-  return query
-    select a.* from internal_claim_tasks(p_owner, p_waiter, p_tasks, p_kinds, p_channels, p_max_lost, p_limit) c,
-      answer_of(c.leased, c.refused, p_waiter) a;
+  if is_restricted('claim') then
+    a.answer := 'NOT_CLAIMABLE';
+    for a.task_id in select id from task where id = any(p_tasks) and not may_use_kind('claim', kind) loop
+      return next a;
+    end loop;
+  end if;
+  for a in
+    select x.* from internal_claim_tasks(p_owner, p_waiter, p_tasks, p_kinds, p_channels, p_max_lost, p_limit) c,
+      answer_of(c.leased, c.refused, p_waiter) x
+  loop
+    return next a;
+    if a.answer = 'CLAIMED' then
+      v_leased := v_leased || a.task_id;
+    end if;
+  end loop;
+  if p_waiter is null and v_leased is not null then
+    perform limit_open_claim(v_leased, exists (
+      select from task_limits(array(select t from task t where id = any(v_leased)))));
+  end if;
 end $$;
 grant execute on function escapement.claim to escapement_dispatcher;
 
@@ -114,12 +135,20 @@ returns setof escapement.claim_answer
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
+declare
+  v_lease task_lease;
 begin
-  perform release_lost_leases(p_owner, p_tasks);
-  return query
-    select a.* from leases_of(p_owner, coalesce(p_tasks,
-        array(select id from task where state = 'CLAIMED' and lease_owner = p_owner))) l,
-      answer_of(l, null, null) a;
+  for v_lease in
+    select * from internal_repeat_claim(p_owner, p_tasks) where p_tasks is not null
+    union all
+    (select l.* from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+       lease_of(t, k.routing, c.timeout) l
+     where p_tasks is null and t.state = 'CLAIMED' and t.lease_owner = p_owner and state_of(t) = 'CLAIMED'
+       and may_use_kind('claim', t.kind)
+     order by t.due_at, t.id)
+  loop
+    return next answer_of(v_lease, null, null);
+  end loop;
 end $$;
 grant execute on function escapement.repeat_claim to escapement_dispatcher;
 

@@ -26,7 +26,7 @@ begin
 end $$;
 
 -- The routes of a queue with tasks that are due from p_from to p_until. Each row has the earliest
--- due time, and the way to find the tasks that a worker can claim:
+-- due time, and how to find the tasks that a worker can claim:
 --   ALL      it can claim all tasks of the route
 --   FILTER   read the route, and skip the few tasks of held tenants; see held_lanes()
 --   BY_LANE  held tenants have many tasks, so reading each lane is cheaper; see open_lanes()

@@ -9,17 +9,11 @@ language plpgsql stable security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
-  for i in 1..cardinality(p_tasks) loop
-    continue when p_claimed_at[i] is null;
-    perform from task
-    where id = p_tasks[i] and attempt = p_attempts[i] and claimed_at = p_claimed_at[i];
-    continue when found;
-    perform from attempt
-    where task_id = p_tasks[i] and number = p_attempts[i] and claimed_at = p_claimed_at[i];
-    if not found then
-      p_tasks[i] := null;
-    end if;
-  end loop;
-  return p_tasks;
+  return array(
+    select case when u.claimed_at is null
+        or exists (select from task where id = u.task and attempt = u.attempt and claimed_at = u.claimed_at offset 0)
+        or exists (select from attempt where task_id = u.task and number = u.attempt and claimed_at = u.claimed_at offset 0)
+      then u.task end
+    from unnest(p_tasks, p_attempts, p_claimed_at) with ordinality u(task, attempt, claimed_at, ord) order by u.ord);
 end $$;
 grant execute on function escapement.known_claims to escapement_dispatcher;

@@ -1,13 +1,40 @@
 -- A route is a kind and channel in a queue. A lane is one tenant's tasks of a route.
+-- Functions without settings of their own are inlined.
 --
 -- Each index of waiting tasks has a different order. With enable_sort off, "order by" determines
 -- the index of a query, even if its plan was made while the table was empty.
 
+-- Whether a task of a route waits, and is due from p_from to p_until. "bytes" selects the index task_route.
+create or replace function escapement.waits_in_route(t escapement.task, p_queue text, p_kind text,
+  p_channel text, p_from timestamptz, p_until timestamptz) returns boolean
+language sql immutable parallel safe
+return t.queue = p_queue and t.kind = p_kind and t.channel = p_channel
+  and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0;
+
+-- The same for a lane, with the index task_lane.
+create or replace function escapement.waits_in_lane(t escapement.task, p_queue text, p_tenant text, p_kind text,
+  p_channel text, p_from timestamptz, p_until timestamptz) returns boolean
+language sql immutable parallel safe
+return t.queue = p_queue and t.tenant = p_tenant and t.kind = p_kind and t.channel = p_channel
+  and t.due_at between p_from and p_until and t.state in ('SCHEDULED', 'UNKNOWN');
+
+-- The first p_limit due times of those tasks. A null tenant stands for the whole route.
+create or replace function escapement.due_times(r escapement.route, p_tenant text, p_from timestamptz,
+  p_until timestamptz, p_limit bigint) returns table (due_at timestamptz)
+language sql stable
+begin atomic
+  (select t.due_at from escapement.task t
+   where p_tenant is null and escapement.waits_in_route(t, r.queue, r.kind, r.channel, p_from, p_until)
+   order by t.due_at limit p_limit)
+  union all
+  (select t.due_at from escapement.task t
+   where p_tenant is not null and escapement.waits_in_lane(t, r.queue, p_tenant, r.kind, r.channel, p_from, p_until)
+   order by t.due_at limit p_limit);
+end;
+
 -- Whether a worker with these kinds and channels can run a task; null means any. p_channels are the
 -- channels that the worker can call, for tasks of any kind. p_kinds are the kinds that it has
 -- handlers for; they matter for a transactional channel (p_local) only, or if p_channels is null.
---
--- Without settings of its own, so that it can be inlined.
 create or replace function escapement.serves(p_kind text, p_channel text, p_kinds text[],
   p_channels text[], p_local boolean)
 returns boolean
@@ -40,8 +67,8 @@ language sql stable set search_path = escapement, pg_temp
   select array(select name from channel where contract = 'TRANSACTIONAL');
 $$;
 
--- The lanes of a queue after p_after that have waiting tasks, in order, each with its first due time. It
--- is inlined, and costs one index look-up for each row that the caller reads.
+-- The lanes of a queue after p_after that have waiting tasks, in order, each with its first due time.
+-- Costs one index look-up for each row that the caller reads.
 create or replace function escapement.waiting_lanes(p_queue text, p_after escapement.lane)
 returns table (tenant text, kind text, channel text, due_at timestamptz)
 language sql stable

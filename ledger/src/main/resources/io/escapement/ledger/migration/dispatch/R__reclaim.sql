@@ -1,13 +1,14 @@
 -- Ends the expired leases and the expired waiting tasks of a queue, at most p_limit of each. This
 -- includes paused tasks, and skips locked ones. Null slots or kinds mean all. It reads the leases from
--- p_leases_from on, and the others from p_from on. Returns all these tasks with their new due times,
--- after a first row without a task, whose "more" says whether a limit was reached.
+-- p_leases_from on, and the others from p_from on. The first row has no task; its "more" says whether a
+-- limit was reached. The other rows are the tasks that wait again, if the login may claim them. Expiry
+-- depends only on time, so it needs no grant.
 --
 -- If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
-create or replace function escapement.end_expired(p_queue text, p_slots int[], p_kinds text[], p_limit int,
-  p_leases_from timestamptz, p_from timestamptz)
+create or replace function escapement.internal_reclaim(p_queue text, p_slots int[], p_kinds text[],
+  p_limit int, p_leases_from timestamptz, p_from timestamptz)
 returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean)
-language plpgsql set search_path = escapement, pg_temp
+language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off
 as $$
 #variable_conflict use_column
@@ -36,28 +37,11 @@ begin
   return next;
   if c_lost <> '{}' or v_expired is not null then
     return query
-      select s.task_id, s.tenant, s.slot::int, s.due_at, null::boolean
-      from transition_each(c_lost || v_expired, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_lost)]) || v_seen) s;
+      with waiting as materialized (
+        select * from transition_each(c_lost || v_expired, array_fill('LEASE_EXPIRED'::text, array[cardinality(c_lost)]) || v_seen)
+        where due_at is not null)
+      select task_id, tenant, slot::int, due_at, null::boolean from waiting
+      where task_id = any((select granted_tasks(array_agg(task_id)) from waiting)::bigint[]);
   end if;
 end $$;
-
--- Ends the expired leases and the expired waiting tasks of some slots, at most p_limit of each.
--- This includes paused tasks, and skips locked ones. The first row has no task; its "more" says
--- whether a limit was reached. The other rows are the tasks that wait again, with their due times,
--- if the login may claim them. Expiry depends only on time, so any dispatcher does this for all
--- kinds.
---
--- If a task's rows or definitions make its transition fail, the task is quarantined with the
--- reason. Leases that ended before p_from are skipped, because an old snapshot keeps them.
-create or replace function escapement.reclaim(p_queue text, p_slots int[], p_limit int,
-  p_from timestamptz default '-infinity')
-returns table (task_id bigint, tenant text, slot int, due_at timestamptz, more boolean)
-language plpgsql security definer set search_path = escapement, pg_temp as $$
-begin
-  return query
-    with ended as materialized (select * from end_expired(p_queue, coalesce(p_slots, '{}'), null, p_limit, p_from, '-infinity'))
-    select * from ended e
-    where e.task_id is null or e.task_id = any((
-      select granted_tasks(array_agg(w.task_id)) from ended w where w.due_at is not null)::bigint[]);
-end $$;
-grant execute on function escapement.reclaim to escapement_dispatcher;
+grant execute on function escapement.internal_reclaim to escapement_dispatcher;

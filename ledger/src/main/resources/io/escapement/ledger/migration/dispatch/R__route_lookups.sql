@@ -19,12 +19,7 @@ declare
   v_lanes due_lane[];
 begin
   for kind, channel, due_since in
-    select r.kind, r.channel, t.due_at
-    from route r cross join lateral (
-      select t.due_at from task t
-      where t.queue = p_queue and t.kind = r.kind and t.channel = r.channel
-        and t.due_at <= now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-      order by t.due_at limit 1) t
+    select r.kind, r.channel, t.due_at from route r, due_times(r, null, '-infinity', now(), 1) t
     where r.queue = p_queue and not serves(r.kind, r.channel, p_kinds, p_channels, r.channel = any(c_local))
     order by t.due_at
   loop
@@ -33,8 +28,7 @@ begin
     if v_tenants <> '{}' then
       select t.due_at, t.tenant = any(v_tenants) into due_since, v_held
       from (select t.tenant, t.due_at, row_number() over (order by t.due_at) as nth from task t
-            where t.queue = p_queue and t.kind = unserved.kind and t.channel = unserved.channel
-              and t.due_at between due_since and now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
+            where waits_in_route(t, p_queue, unserved.kind, unserved.channel, due_since, now())
             order by t.due_at) t
       where t.tenant not in (select unnest(v_tenants))
         -- Behind a backlog of held tenants, reading each lane is cheaper.

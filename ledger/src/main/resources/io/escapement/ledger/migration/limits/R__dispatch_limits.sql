@@ -88,6 +88,7 @@ begin
                     where p_new.concurrency is not null and t.state = 'CLAIMED'
                       and in_lane(lane_of(p_new.scope, p_new.name), t.tenant, t.kind, t.channel))
   where limit_id = v_id;
+  perform wake_lanes(array[p_new.name], false) where p_new.scope = 'tenant';
   return case when v_old.id is null then 'CREATED' else 'CHANGED' end;
 end $$;
 
@@ -117,6 +118,7 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
   delete from dispatch_limit where scope = p_scope and name = p_name;
   if found then
+    perform wake_lanes(array[p_name], false) where p_scope = 'tenant';
     return record_action('clear_dispatch_limit', p_scope || ' ' || p_name, p_reason, 'CLEARED');
   end if;
   perform require_limitable(p_scope, p_name);

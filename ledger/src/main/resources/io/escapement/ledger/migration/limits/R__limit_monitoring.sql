@@ -33,16 +33,7 @@ as $$
   select s, d.since
   from limit_state s cross join lateral (
     select min(t.due_at) as since
-    from route r cross join lateral (
-      (select t.due_at from task t
-       where s.scope <> 'tenant' and t.queue = r.queue and t.kind = r.kind and t.channel = r.channel
-         and t.due_at <= now() and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-       order by t.due_at limit 1)
-      union all
-      (select t.due_at from task t
-       where s.scope = 'tenant' and t.queue = r.queue and t.tenant = s.name and t.kind = r.kind
-         and t.channel = r.channel and t.due_at <= now() and t.state in ('SCHEDULED', 'UNKNOWN')
-       order by t.due_at limit 1)) t
+    from route r, due_times(r, case when s.scope = 'tenant' then s.name end, '-infinity', now(), 1) t
     where s.reached and in_lane(lane_of(s.scope, s.name), s.name, r.kind, r.channel)) d
   where d.since is not null
   order by d.since limit 100;

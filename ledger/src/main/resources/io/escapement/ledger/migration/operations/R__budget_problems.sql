@@ -4,21 +4,7 @@ create or replace function escapement.count_due(p_tenant text, p_from timestampt
 language sql stable set search_path = escapement, pg_temp
   set enable_sort = off set jit = off
 as $$
-  select count(*) from (
-    select from queues q cross join generate_series(0, 255) s(slot) cross join lateral (
-      select from task t
-      where t.queue = q.queue and t.slot = s.slot and t.state in ('SCHEDULED', 'UNKNOWN')
-        and t.due_at >= p_from and t.due_at < p_to
-      order by t.due_at) t
-    where p_tenant is null
-    union all
-    select from route r cross join lateral (
-      select from task t
-      where t.queue = r.queue and t.tenant = p_tenant and t.kind = r.kind and t.channel = r.channel
-        and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at >= p_from and t.due_at < p_to
-      order by t.due_at) t
-    where p_tenant is not null
-    limit p_limit) n;
+  select count(*) from (select from route r, due_times(r, p_tenant, p_from, p_to, p_limit) limit p_limit) n;
 $$;
 
 -- Says how many of a budget's p_used tasks are due later than a day from now. Reads at most twice

@@ -11,23 +11,19 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 declare
-  v_task task%rowtype;
-  v_result text;
+  t constant task := (select x from task x where id = p_task for update);
+  c_result constant text := case
+    when t.id is null then 'NOT_FOUND'
+    when internal_state(t) <> 'QUARANTINED' then 'NOT_QUARANTINED'
+    when t.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
+    else 'REDRIVEN' end;
 begin
-  select * into v_task from task where id = p_task for update;
-  v_result := case
-    when not found then 'NOT_FOUND'
-    when internal_state(v_task) <> 'QUARANTINED' then 'NOT_QUARANTINED'
-    when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
-    else 'REDRIVEN'
-  end;
-  if v_result = 'REDRIVEN' then
+  if c_result = 'REDRIVEN' then
     perform transition(array[p_task], '{REDRIVEN}', array[p_reason], p_action => 'REDRIVE',
       p_due => case when not reschedule_follower(p_task, clock_timestamp()) then
-        greatest(clock_timestamp(), case when v_task.uncertain then query_from(p_task, v_task.channel) end) end);
+        greatest(clock_timestamp(), case when t.uncertain then query_from(p_task, t.channel) end) end);
   end if;
-  return record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
-    v_result);
+  return record_action('redrive', p_task || '/' || coalesce(p_attempt::text, ''), p_reason, c_result);
 end $$;
 grant execute on function escapement.redrive to escapement_operator;
 

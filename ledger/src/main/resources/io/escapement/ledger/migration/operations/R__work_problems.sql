@@ -18,8 +18,7 @@ create or replace function escapement.is_held_open(p_task bigint, p_queue text, 
 language plpgsql stable set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   c_age constant int := age(coalesce((select xmax from task where id = p_task), (
-    select xmax from task where (queue, kind, channel, due_at) = (p_queue, p_kind, p_channel, p_due)
-      and state in ('SCHEDULED', 'UNKNOWN') and bytes >= 0 limit 1))); -- task_route
+    select xmax from task t where waits_in_route(t, p_queue, p_kind, p_channel, p_due, p_due) limit 1)));
   c_known constant xid8 := pg_snapshot_xmax(pg_current_snapshot());
   -- xmax has only the lower 32 bits of the transaction's id.
   c_locker constant bigint := c_known::text::bigint + age(c_known::xid) - c_age;

@@ -319,22 +319,13 @@ begin
     return;
   end if;
   p_limit := least(p_limit, greatest(1, c_bytes / (select max_payload_bytes from ledger)));
-  if v_next > c_now then
-    v_row_ids := choose_early(c_minute, p_limit);
-    if v_row_ids is not null then
-      fired := fire_locked(v_row_ids, c_minute);
-      v_next := c_now;
-    end if;
-  else
-    v_row_ids := array(
-      select ctid from schedule where wake_at <= c_now order by wake_at limit p_limit
-      for update skip locked);
-    if cardinality(v_row_ids) > 0 then
-      fired := fire_locked(v_row_ids, c_now);
-      v_next := c_now;
-    else
-      v_next := (select wake_at from schedule where wake_at > c_now order by wake_at limit 1);
-    end if;
+  v_row_ids := case when v_next > c_now then choose_early(c_minute, p_limit) else nullif(array(
+    select ctid from schedule where wake_at <= c_now order by wake_at limit p_limit for update skip locked), '{}') end;
+  if v_row_ids is not null then
+    fired := fire_locked(v_row_ids, case when v_next > c_now then c_minute else c_now end);
+    v_next := c_now;
+  elsif v_next <= c_now then
+    v_next := (select wake_at from schedule where wake_at > c_now order by wake_at limit 1);
   end if;
   wait_micros := to_micros(v_next) - to_micros(c_now);
 end $$;

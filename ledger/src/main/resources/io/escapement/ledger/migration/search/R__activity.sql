@@ -51,20 +51,10 @@ begin
   end if;
   insert into backlog_sample (kind, minute, due)
   with waiting as materialized (
-    select r.* from route r cross join lateral (
-      select from task t
-      where (t.queue, t.kind, t.channel) = (r.queue, r.kind, r.channel) and t.due_at <= now()
-        and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0 -- task_route
-      order by t.due_at limit 1) t
+    select r, c_most_tasks / count(*) over () as share from route r, due_times(r, null, '-infinity', now(), 1)
   )
-  select coalesce(r.kind, ''), c_minute, coalesce(sum(n.due), 0)
-  from waiting r cross join lateral (
-    select count(*) as due from (
-      select from task t
-      where (t.queue, t.kind, t.channel) = (r.queue, r.kind, r.channel) and t.due_at <= now()
-        and t.state in ('SCHEDULED', 'UNKNOWN') and t.bytes >= 0
-      order by t.due_at limit c_most_tasks / (select count(*) from waiting)) t) n
-  group by rollup (r.kind)
+  select coalesce((r).kind, ''), c_minute, count(*) from waiting, due_times(r, null, '-infinity', now(), share)
+  group by rollup ((r).kind)
   on conflict do nothing;
 
   delete from backlog_sample where kind = any(array(select name from kind) || ''::text) and minute < c_before;

@@ -13,8 +13,8 @@ declare
   c_next constant bigint := pg_snapshot_xmax(c_now)::text;
   c_own constant bigint := pg_current_xact_id_if_assigned()::text;
   v_marked bigint[];
+  v_granted bigint[];
   v_locked bigint[];
-  v_all boolean;
 begin
   if next_xact is null then
     v_marked := array(
@@ -30,16 +30,14 @@ begin
              from task where id = e.task_id)
       limit c_limit);
   end if;
-  v_all := cardinality(v_marked) < c_limit;
   busy := v_marked <> '{}';
-  v_locked := '{}';
   if busy then
-    v_marked := array_remove(granted_tasks(v_marked), null);
+    v_granted := array_remove(granted_tasks(v_marked), null);
     v_locked := fitting_marks(array(
-      select id from task where id = any(v_marked) and lease_until is not null for update skip locked));
+      select id from task where id = any(v_granted) and lease_until is not null for update skip locked));
     perform transition_each(v_locked, null);
   end if;
-  if v_all and cardinality(v_locked) = cardinality(v_marked) then
+  if not busy or cardinality(v_marked) < c_limit and cardinality(v_locked) = cardinality(v_granted) then
     next_xact := c_next;
     open_xacts := array(select pg_snapshot_xip(c_now)::text::bigint union select c_own where c_own < c_next);
   end if;
@@ -103,7 +101,7 @@ begin
     v_expired := first_expiry(p_queue, v_kinds, v_expired);
   end if;
   if v_expired is not null then
-    perform end_expired(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired);
+    perform internal_reclaim(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired);
   end if;
   v_started := (take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started;
   v_read := entries_read() - v_read;

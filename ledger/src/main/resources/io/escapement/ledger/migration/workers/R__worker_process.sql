@@ -2,8 +2,7 @@
 
 create or replace function escapement.worker_id(p_worker text, p_queue text) returns uuid
 language sql stable
-return encode(substr(sha256(convert_to(concat_ws(' ', session_user, p_queue, p_worker), 'UTF8')), 1, 16),
-  'hex')::uuid;
+return escapement.hash_key(concat_ws(' ', session_user, p_queue, p_worker));
 
 -- Whether this transaction may write a worker's row. Several connections can share a worker's name, and
 -- none must wait for another.
@@ -30,30 +29,17 @@ end $$;
 -- keeps its row locks there, and the task's next attempt would wait for them.
 create or replace function escapement.stale_sessions() returns int[]
 language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  v_pids int[] := '{}';
-  s record;
-  c record;
 begin
   perform pg_stat_clear_snapshot();
-  for s in
-    select pid, application_name from pg_stat_activity
-    where usename = session_user and datname = current_database() and pid <> pg_backend_pid()
-      and application_name like 'escapement:%'
-  loop
-    begin
-      c := read_token(s.application_name);
-    exception when data_exception then
-      continue;
-    end;
+  return array(
+    select s.pid
+    from (select pid, application_name from pg_stat_activity
+          where usename = session_user and datname = current_database() and pid <> pg_backend_pid()
+            and application_name ~ '^escapement:[0-9]{1,18}:[0-9]{1,9}:[0-9]{1,17}$' offset 0) s,
+      read_token(s.application_name) c
     -- A session keeps the name for a moment after its commit.
-    perform from attempt where task_id = c.task and number = c.attempt and claimed_at = c.claimed_at
-      and finished_at < clock_timestamp() - interval '1 second';
-    if found then
-      v_pids := v_pids || s.pid;
-    end if;
-  end loop;
-  return v_pids;
+    where (select a.claimed_at = c.claimed_at and a.finished_at < clock_timestamp() - interval '1 second'
+           from attempt a where a.task_id = c.task and a.number = c.attempt));
 end $$;
 
 -- The work that worker_fetch() does every two seconds: it reports the worker. Returns
@@ -74,9 +60,8 @@ begin
     perform require_known('queue', p_queue);
     perform require_known('kind', k), require_kind('claim', k) from unnest(p_kinds) k;
   end if;
-  if c_seen_at between clock_timestamp() - interval '2 seconds' and clock_timestamp() and not p_stop then
-    return null;
-  elsif not try_lock_worker(c_id) then
+  if c_seen_at between clock_timestamp() - interval '2 seconds' and clock_timestamp() and not p_stop
+     or not try_lock_worker(c_id) then
     return null;
   end if;
   v_name := regexp_match(p_worker, '^([0-9]{1,18})@([^/]+)');
