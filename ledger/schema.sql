@@ -3022,7 +3022,7 @@ function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 827c3ba3cc16aac22edb44a6d3415f52
+  body 086080be6b8d3dedef087218e967d84e
 comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
 from all its limits or from none. A task and its limits are locked only if all the limits seem to
 have room. So asking a full limit again locks and writes nothing.
@@ -3978,15 +3978,16 @@ comment Returns each lane once, with its tenant's weight and its share. The shar
 by the number of the tenant's lanes. The order is random and weighted by share, so claims of a
 single task are fair too. Whole routes come last.
 
-function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limits escapement.claim_room, p_external text[], p_routes boolean, OUT lanes escapement.due_lane[], OUT counts integer[])
+function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room, p_limits escapement.claim_room, p_external text[], p_routes boolean, p_singly boolean, OUT lanes escapement.due_lane[], OUT counts integer[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body a88c8e1fcea6b6fa011628b72b943eae
+  body 669534f44cf58de9b74f1492ae074037
 comment Returns each lane once, with its number of tasks; null if it has no room. A lane's weight is that of
 its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
 its kind or channel if that is less. The shares lie side by side, and are rounded at one random
 offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
+With p_singly, each lane gets one task, and the order is drawn by the shares.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
@@ -4705,7 +4706,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4457b01d3d0557b0bb49562beeebdfb3
+  body ab2febe9cca1a93be1a84070894929e1
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -4753,7 +4754,7 @@ function escapement.internal_claim_tasks(p_owner text, p_waiter text, p_tasks bi
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 36fdab904d57bbec9aa43a7135a202ac
+  body 546af5714b59557b5bc7660ddd3d2b82
 grant execute to escapement_dispatcher
 comment Claims tasks by id, as lease_tasks() does. A dispatcher claims its suspects in this way. A task that
 the login may not claim gets no row.
@@ -5852,14 +5853,14 @@ function escapement.next_transactions(p_tenant text, p_from bigint, p_limit inte
   body 4fe23995efd0f1b2a72a7c0c4f842eb8
 comment The first transactions from p_from on that have new requests of a tenant.
 
-function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_most integer, p_from timestamp with time zone, OUT lanes escapement.due_lane[])
+function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_least integer, p_most integer, p_from timestamp with time zone, OUT lanes escapement.due_lane[])
   returns escapement.due_lane[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 09f42eb01b15e10bdc4414028e719a9b
-comment Takes the stored lanes whose turn has come, about as many as can be served, and at most p_most. New
-lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they share
-its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
+  body 82f2dc8b362b59a5ee20355260c40109
+comment Takes the stored lanes whose turn has come, about as many as can be served, from p_least to p_most.
+New lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they
+share its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
 
 A lane of p_waiting with an earlier turn is locked, perhaps by an open transaction. It is returned too.
 
@@ -6420,7 +6421,7 @@ function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e5f57d291566a64ec29021f60ea2c18a
+  body cfc79a87b008bc8f98182e3fed813e01
 grant execute to escapement_dispatcher
 comment Repeats the CLAIMED rows of one claim whose answer was lost; p_tasks are those that it asked for.
 Leases that have expired since are reported as released, because no attempt was started.
@@ -7127,14 +7128,15 @@ that have no owner.
 It runs with the caller's rights: CREATEROLE, the right to grant the two roles, and CREATE on the
 database.
 
-function escapement.share_claim(f escapement.claim_filter, p_limited boolean, p_routes boolean, p_refused bigint[], p_max_lost integer, INOUT lanes escapement.due_lane[], INOUT room escapement.claim_room, OUT tasks bigint[], OUT more boolean)
+function escapement.share_claim(f escapement.claim_filter, p_limited boolean, p_routes boolean, p_singly boolean, p_refused bigint[], p_max_lost integer, INOUT lanes escapement.due_lane[], INOUT room escapement.claim_room, OUT tasks bigint[], OUT more boolean, OUT blocked escapement.due_lane[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4ee02ab2cb0a04ce7c63db9cf5976ed0
+  body acb6b1731aad7b1262a669f8aac22cd3
 comment Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
 the lanes and the room that are left, and whether a lane could fill more of that room in the next round.
+With p_singly, it tries all lanes until the room is full, and returns those of full tenants as blocked.
 
 function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[])
   returns boolean
@@ -7423,7 +7425,7 @@ function escapement.tenant_room_at(p_tenant text)
   returns timestamp with time zone
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body e30b44d0a8bb7da44482082051f54c20
+  body f1faca7a034f53056f2a9970f141fffb
 comment When a tenant's limit may have room again; null if it has room. The wait can be long, because
 wake_lanes() ends it.
 

@@ -24,7 +24,7 @@
     <tbody>
     @for(ReportedProcess one : view.status().processes())
       <tr>
-        <td class="first">${one.part()} <small>${one.pid()} on ${one.host()}</small></td>
+        <td class="first">${one.role()} <small>${one.pid()} on ${one.host()}</small></td>
         <td data-label="State" class="${one.state().equals("SILENT") ? "bad" : null}">${Display.words(one.state())}@if(one.state().equals("SILENT")) since @template.time(at = one.seenAt())@endif</td>
         <td data-label="Owns" class="n">${one.owned()}</td>
         <td data-label="Uptime">${Display.duration(java.time.Duration.between(one.startedAt(), now))}</td>

@@ -265,6 +265,12 @@ class TaskCommandsEndToEndTest {
   }
 
   @Test
+  void statusListsAWorkerAsAWorker() {
+    db.execute("select escapement.worker_fetch('17@web1', 'default', 0)");
+    assertThat(run("status").out()).contains("worker 17 on web1").doesNotContain("dispatcher 17");
+  }
+
+  @Test
   void statusPrintsTheCommandThatEndsAPause() throws Exception {
     String tenant = "-o'neil $HOME \\n";
     schedule("other-", tenant.replace("'", "''"), 1);

@@ -23,4 +23,10 @@ public record ReportedProcess(
     int owned,
     List<String> troubles,
     List<String> limits,
-    List<String> outages) {}
+    List<String> outages) {
+
+  /** The part, as people call it. A worker reports itself as a dispatcher of the version worker. */
+  public String role() {
+    return version.equals("worker") ? version : part;
+  }
+}

@@ -162,7 +162,7 @@ public final class StatusCommand extends ConfiguredCommand {
     Table table = new Table("process", "state", "owns", "uptime", "version");
     for (ReportedProcess one : status.processes()) {
       table.row(
-          one.part() + " " + one.pid() + " on " + one.host(),
+          one.role() + " " + one.pid() + " on " + one.host(),
           one.state().toLowerCase(Locale.ROOT),
           one.owned(),
           age(one.startedAt(), status),

@@ -75,7 +75,7 @@ declare
   c claim_cursor;
   v_limited boolean;
   v_lanes due_lane[];
-  v_blocked due_lane[] := '{}'; -- the lanes of v_full
+  v_blocked due_lane[] := '{}'; -- by limits
   v_waiting due_lane[]; -- found by the search, and stored already
   v_routes due_lane[] := '{}'; -- with stored lanes
   v_turns due_lane[];
@@ -86,6 +86,8 @@ declare
   v_max_lost int;
   v_isolates boolean;
   v_has_turns boolean;
+  v_width int := 1; -- grows with each round that leases nothing
+  v_room int;
   v_more boolean := false;
   v_last boolean := false;
   v_search interval;
@@ -136,7 +138,7 @@ begin
   v_has_turns := v_routes <> '{}';
   for v_round in 1 .. c_most_rounds loop
     if v_has_turns and not v_more then
-      v_turns := next_turns(f, v_routes, v_lanes, v_waiting, p_room, v_limited, v_full,
+      v_turns := next_turns(f, v_routes, v_lanes, v_waiting, p_room, v_limited, v_full, v_width,
         case when v_round = 1 then c_lanes else c_large end, c.first_turn);
       v_has_turns := v_turns is not null;
       v_lanes := v_lanes || v_turns;
@@ -144,9 +146,11 @@ begin
     end if;
     exit when v_lanes = '{}' or v_round > 1 and not v_has_turns and not v_more;
 
-    r := share_claim(f, v_limited, v_has_turns and c_wanted >= c_large, v_refused,
+    v_room := p_room.tasks;
+    r := share_claim(f, v_limited, v_has_turns and c_wanted >= c_large, v_width > 1, v_refused,
       case when v_last then 0 when v_isolates then 1 end, v_lanes, p_room);
     v_lanes := r.lanes;
+    v_blocked := v_blocked || r.blocked;
     p_room := r.room;
     v_more := r.more;
     v_tasks := r.tasks;
@@ -176,6 +180,8 @@ begin
       select * into v_isolates, v_tasks from suspects_to_lease(p_owner, p_queue, v_suspects, v_isolates);
       p_room.tasks := p_room.tasks - coalesce(cardinality(v_tasks), 0);
       v_max_lost := 2147483647;
+      -- A suspect that is left to others may have taken a limit's room from the tasks behind it.
+      v_full := case when cardinality(v_tasks) = cardinality(v_suspects) then v_full end;
     end loop;
     if v_full is not null then
       r := block_lanes(v_lanes, v_full);
@@ -183,6 +189,7 @@ begin
       v_blocked := v_blocked || r.blocked;
     end if;
     v_more := v_more and v_lanes <> '{}';
+    v_width := case when p_room.tasks = v_room then least(4 * v_width, c_large) else 1 end;
     exit when p_room.tasks <= 0 or v_last or v_round >= c_rounds and (p_room.tasks < c_wanted or not v_more);
     v_last := v_round = c_most_rounds - 1 or (cardinality(v_refused) > c_most_refused) is true;
   end loop;

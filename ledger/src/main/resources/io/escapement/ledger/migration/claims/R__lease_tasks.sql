@@ -192,7 +192,7 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set plan_cache_mode = force_generic_plan
 as $$
 begin
-  return query select l.* from current_pauses() p, array_remove(granted_tasks(p_tasks), null) granted,
-    lease_tasks(p_owner, p_waiter, granted, p_kinds, p_channels, p, p_max_lost, p_limit) l;
+  return query select l.* from current_pauses() p,
+    lease_tasks(p_owner, p_waiter, granted_tasks(p_tasks), p_kinds, p_channels, p, p_max_lost, p_limit) l;
 end $$;
 grant execute on function escapement.internal_claim_tasks to escapement_dispatcher;

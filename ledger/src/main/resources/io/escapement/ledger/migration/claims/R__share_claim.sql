@@ -86,8 +86,9 @@ return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000)::bigi
 -- its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
 -- its kind or channel if that is less. The shares lie side by side, and are rounded at one random
 -- offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
+-- With p_singly, each lane gets one task, and the order is drawn by the shares.
 create or replace function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room,
-  p_limits escapement.claim_room, p_external text[], p_routes boolean,
+  p_limits escapement.claim_room, p_external text[], p_routes boolean, p_singly boolean,
   out lanes escapement.due_lane[], out counts int[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -112,9 +113,11 @@ begin
                / sum(weight) over (partition by channel)) as share
     from (select lane, kind, channel, weight / count(weight) over (partition by tenant) as weight from open) l
   )
-  select array_agg(lane), array_agg(floor(c_offset + until) - floor(c_offset + until - share)) into lanes, counts
-  from (select *, sum(share) over (order by (lane).tenant = '', (lane).channel, (lane).kind, random()
-                                   rows unbounded preceding) as until from shared) l;
+  select array_agg(lane), array_agg(case when p_singly then sign(share)
+           else floor(c_offset + until) - floor(c_offset + until - share) end) into lanes, counts
+  from (select *, sum(share) over (
+          order by (lane).tenant = '', case when p_singly then -ln(1 - random()) / nullif(share, 0) end,
+            (lane).channel, (lane).kind, random() rows unbounded preceding) as until from shared) l;
 end $$;
 
 -- Whether a read need not pass over a due task. It passes over those that lease_tasks() would refuse,
@@ -152,9 +155,10 @@ end $$;
 -- Divides the room among lanes, and chooses their first tasks. It passes over locked and expired tasks.
 -- If there are p_refused tasks, it also passes over these, and asks is_worth_choosing(). It returns
 -- the lanes and the room that are left, and whether a lane could fill more of that room in the next round.
+-- With p_singly, it tries all lanes until the room is full, and returns those of full tenants as blocked.
 create or replace function escapement.share_claim(f escapement.claim_filter, p_limited boolean,
-  p_routes boolean, p_refused bigint[], p_max_lost int, inout lanes escapement.due_lane[],
-  inout room escapement.claim_room, out tasks bigint[], out more boolean)
+  p_routes boolean, p_singly boolean, p_refused bigint[], p_max_lost int, inout lanes escapement.due_lane[],
+  inout room escapement.claim_room, out tasks bigint[], out more boolean, out blocked escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_limits claim_room := case when p_limited then room_of_limits(lanes) end;
@@ -172,7 +176,7 @@ begin
   more := false;
   -- Hinted tasks come first. If there is nothing else and all fit, their lanes need not be read.
   if cardinality(lanes) > 1 and (lanes[cardinality(lanes)].task is null or cardinality(lanes) > room.tasks) then
-    select * into v_lanes, v_counts from draw_shares(lanes, room, v_limits, f.external, p_routes);
+    select * into v_lanes, v_counts from draw_shares(lanes, room, v_limits, f.external, p_routes, p_singly);
   end if;
   lanes := '{}';
   for i in 1 .. cardinality(v_lanes) loop
@@ -191,6 +195,10 @@ begin
     if l.task is not null and v_room > 0 and (v_free < 0) is not true then
       v_found := array[l.task];
       l.since := null;
+    elsif p_singly and v_room > 0 and room_for(v_limits, l.tenant, null, null, null) <= 0 then
+      blocked := blocked || (l.tenant, l.kind, l.channel, l.since, l.turn, l.served, 'tenant',
+        clock_timestamp() + interval '20 milliseconds', null)::due_lane;
+      continue;
     elsif l.tenant = '' and v_count > 0 then
       select * into v_found, l.since from lock_oldest(f, l, v_count, tasks || p_refused, p_limited);
     elsif l.tenant <> '' and v_room > 0 then

@@ -45,14 +45,14 @@ begin
   from matched;
 end $$;
 
--- Takes the stored lanes whose turn has come, about as many as can be served, and at most p_most. New
--- lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they share
--- its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
+-- Takes the stored lanes whose turn has come, about as many as can be served, from p_least to p_most.
+-- New lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they
+-- share its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
 --
 -- A lane of p_waiting with an earlier turn is locked, perhaps by an open transaction. It is returned too.
 create or replace function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[],
   p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room,
-  p_limited boolean, p_full escapement.claim_refusal[], p_most int, p_from timestamptz,
+  p_limited boolean, p_full escapement.claim_refusal[], p_least int, p_most int, p_from timestamptz,
   out lanes escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -60,7 +60,7 @@ declare
   c_now constant timestamptz := clock_timestamp();
   v_turns int;
 begin
-  select array_agg(r.route), least(p_most, greatest(max(least(r.room, r.free + 1)),
+  select array_agg(r.route), least(p_most, greatest(p_least, max(least(r.room, r.free + 1)),
            (select count(*) from unnest(p_lanes) l where l.turn is null and l.tenant <> '')))
     into p_routes, v_turns
   from (select r as route, room_for(p_room, null, r.kind, r.channel, f.external) as room,
@@ -103,8 +103,8 @@ language plpgsql set search_path = escapement, pg_temp as $$
 begin
   return (
     select s.at + least(interval '1 minute', greatest(
-      case when cardinality(s.tasks) >= s.concurrency then greatest(interval '1 second', (s.at - s.taken_at) / 10) end,
-      make_interval(secs => least(60, (1 - s.tokens) / s.per_second)) * case when s.tokens < 1 then 1 end))
+      case when cardinality(s.tasks) >= s.concurrency then greatest(interval '1 second', (s.at - s.taken_at) / 2) end,
+      case when s.tokens < 1 then make_interval(secs => least(60, (1 - s.tokens) / s.per_second)) end))
     from limit_state s where s.scope = 'tenant' and s.name = p_tenant and s.free <= 0);
 end $$;
 

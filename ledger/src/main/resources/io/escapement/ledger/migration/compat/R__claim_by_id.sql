@@ -138,14 +138,15 @@ as $$
 declare
   v_lease task_lease;
 begin
+  if p_tasks is not null then
+    return query select a.* from internal_repeat_claim(p_owner, p_tasks) l, answer_of(l, null, null) a;
+    return;
+  end if;
   for v_lease in
-    select * from internal_repeat_claim(p_owner, p_tasks) where p_tasks is not null
-    union all
-    (select l.* from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
-       lease_of(t, k.routing, c.timeout) l
-     where p_tasks is null and t.state = 'CLAIMED' and t.lease_owner = p_owner and state_of(t) = 'CLAIMED'
-       and may_use_kind('claim', t.kind)
-     order by t.due_at, t.id)
+    select l.* from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+      lease_of(t, k.routing, c.timeout) l
+    where t.state = 'CLAIMED' and t.lease_owner = p_owner and state_of(t) = 'CLAIMED' and may_use_kind('claim', t.kind)
+    order by t.due_at, t.id
   loop
     return next answer_of(v_lease, null, null);
   end loop;

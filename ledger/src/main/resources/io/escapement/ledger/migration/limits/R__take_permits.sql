@@ -130,6 +130,8 @@ declare
   c_suspects_grace constant interval := '6 seconds';
   c_suspects constant text := p_waiter || '/suspects';
   c_waiter constant text := case when p_max_lost > 0 then c_suspects else p_waiter end;
+  -- A worker claims a suspect in the transaction that has found room for it, so it waits for nobody.
+  c_has_turn constant boolean := (p_stays_open and c_waiter = c_suspects) is true;
   -- The tasks are read only once, so that a task that appears later can't bypass its limits.
   c_tasks constant task[] := array(select t from task t where t.id = any(p_tasks));
   v_names scope_names; -- of each limit, at its position in the following arrays
@@ -153,8 +155,8 @@ begin
   end if;
   select array_agg(case when x.scope = 'tenant' then x.name end), array_agg(case when x.scope = 'kind' then x.name end),
          array_agg(case when x.scope = 'channel' then x.name end), array_agg(x),
-         array_agg(x.free - kept_permits(x, c_waiter)), array_agg(0), array_agg(false),
-         array_agg(false), array_agg(null::double precision)
+         array_agg(x.free - case when c_has_turn then 0 else kept_permits(x, c_waiter) end),
+         array_agg(0), array_agg(false), array_agg(false), array_agg(null::double precision)
     into v_names.tenants, v_names.kinds, v_names.channels, v_states, v_room, v_taken, v_locked, v_suspect, v_retry
   from with_earlier_claims(v_states) x;
   -- A worker in SQL may keep its transaction open. It must not lock a task and then find a limit locked.
@@ -198,7 +200,7 @@ begin
         continue when v_locked[n];
         s := lock_limit(v_states[n]);
         v_locked[n] := s.id is not null;
-        v_room[n] := coalesce(s.free - kept_permits(s, c_waiter), 0);
+        v_room[n] := coalesce(s.free - case when c_has_turn then 0 else kept_permits(s, c_waiter) end, 0);
         v_states[n] := case when v_locked[n] then s else v_states[n] end;
         taken_at := greatest(taken_at, s.at);
         exit when v_room[n] <= 0;
@@ -227,7 +229,7 @@ begin
     foreach n in array r.limits loop
       v_room[n] := v_room[n] - 1;
       if r.obstacle = 'SUSPECT' then
-        v_suspect[n] := p_waiter is not null;
+        v_suspect[n] := not p_stays_open;
       else
         v_taken[n] := v_taken[n] + 1;
         s := v_states[n];
