@@ -23,7 +23,9 @@ class PassedLanesPostgresTest {
     SUSPECT
   }
 
-  @RegisterExtension private final TestLedger db = TestLedger.reused();
+  /** In a reused ledger, the dead rows of other tests would postpone searches. */
+  @RegisterExtension private final TestLedger db = TestLedger.create();
+
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
   @AutoClose private final OwnerSession other = new OwnerSession(db);
   private final ClaimSession claims = new ClaimSession(db.dispatcher(), sql);
