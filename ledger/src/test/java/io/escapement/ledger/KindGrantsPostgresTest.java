@@ -95,8 +95,12 @@ class KindGrantsPostgresTest {
 
   @Test
   void theReleasedClaimRefusesOtherKindsAndSaysNothingAboutThem() throws SQLException {
-    String claim = "select concat_ws(' ', answer, kind, tenant) from claim('shop', null, %s)";
-    assertThat(as(SHOP, claim.formatted(submit("shop.close", "hr.pay"))))
+    String tasks = submit("shop.close", "hr.pay");
+    assertThat(
+            as(
+                SHOP,
+                "select concat_ws(' ', answer, kind, tenant) from claim('shop', null, %s)"
+                    .formatted(tasks)))
         .containsExactlyInAnyOrder("CLAIMED shop.close acme", "NOT_CLAIMABLE");
   }
 
