@@ -4918,9 +4918,9 @@ function escapement.internal_reclaim(p_queue text, p_slots integer[], p_kinds te
 grant execute to escapement_dispatcher
 comment Ends the expired leases and the expired waiting tasks of a queue, at most p_limit of each. This
 includes paused tasks, and skips locked ones. Null slots or kinds mean all. It reads the leases from
-p_leases_from on, and the others from p_from on. The first row has no task; its "more" says whether a
-limit was reached. The other rows are the tasks that wait again, if the login may claim them. Expiry
-depends only on time, so it needs no grant.
+p_leases_from on, and the others from p_from on. The first row has no task; its "more" says whether
+tasks were left over. The other rows are the tasks that will be retried, if the login may claim them.
+Expiry depends only on time, so it needs no grant.
 
 If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
 

@@ -89,6 +89,28 @@ class PassedLanesPostgresTest {
     assertThat(sql.run(FETCH.formatted(150))).hasSize(150).containsOnlyOnce("t1");
   }
 
+  @Test
+  void afterARoundWithoutATaskTheLanesAreStillTriedByTheirWeights() {
+    sql.run("select set_tenant('heavy', p_weight => 9), set_tenant('light')");
+    long heavyFirst =
+        sql.number(
+            """
+            select count(*) from generate_series(1, 1000) n,
+              draw_shares(array[new_lane('heavy', 'work', 'local', now()), new_lane('light', 'work', 'local', now())],
+                (n, null, null, null, null, null, null, null)::claim_room, null, '{}', false, true) d
+            where (d.lanes[1]).tenant = 'heavy'""");
+    assertThat(heavyFirst).isBetween(820L, 970L);
+  }
+
+  @Test
+  void aClearedLimitEndsTheWaitOfItsTenant() {
+    storeLanesThatAre(Cause.FULL_LIMIT);
+    assertThat(sql.run(FETCH.formatted(1000))).containsOnly("free");
+    sql.run("update stored_lane set turn = now() + interval '1 hour'");
+    sql.run("select clear_dispatch_limit('tenant', 't7')");
+    assertThat(sql.run(FETCH.formatted(1))).containsExactly("t7");
+  }
+
   /** Then the tenant "free" gets tasks. */
   private void storeLanesThatAre(Cause cause) {
     submit(2 * TENANTS, "'t' || n % " + TENANTS);

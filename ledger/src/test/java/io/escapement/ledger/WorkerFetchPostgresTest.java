@@ -44,6 +44,17 @@ class WorkerFetchPostgresTest {
   }
 
   @Test
+  void aSessionWhoseNameIsNoTokenStopsNoFetch() {
+    try (OwnerSession named = new OwnerSession(db);
+        OwnerSession worker = new OwnerSession(db)) {
+      named.run("set application_name = 'escapement:1:99999999999:1'");
+      worker.run("select submit('/s', 'a', 'acme', 'work', 'x')");
+      assertThat(worker.run("select event_id from worker_fetch('w', 'default')"))
+          .containsExactly("a");
+    }
+  }
+
+  @Test
   void itGetsOnlyDueTasksOfItsQueueAndKindsThatAreNotPausedAndNeedNoChannel() throws SQLException {
     db.execute(
         """
