@@ -3220,10 +3220,10 @@ of all reservations, and own_unused that of the tenant's.
 function escapement.await_result(IN p_source text, IN p_id text, IN p_kind text, IN p_wait interval, INOUT state text DEFAULT NULL::text, INOUT result bytea DEFAULT NULL::bytea, INOUT failure text DEFAULT NULL::text)
   returns 
   language plpgsql, volatile, parallel unsafe
-  body 95f320e3e193759acadec4aaeb9f78f4
+  body 31d88d8b741d70101d8d0f73c5f827c8
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Waits like task_result(), but commits between its polls, so it keeps no snapshot. Call it outside of a
+comment Waits like task_result(), but commits every second, so it keeps no old snapshot. Call it outside of a
 transaction, without the last three arguments. They are null if there is no such request.
 
 A procedure that commits can have neither settings nor its owner's rights.
@@ -5002,9 +5002,9 @@ function escapement.internal_state(t escapement.task)
   returns text
   language sql, stable, parallel safe
   RETURN CASE WHEN ((t).id IS NULL) THEN 'UNDECIDED'::text WHEN ((t).state >= 'DONE'::escapement.task_state) THEN ((t).state)::text WHEN ((t).state = 'CLAIMED'::escapement.task_state) THEN CASE WHEN ((t).lease_until = '9999-01-01 13:00:00+13'::timestamp with time zone) THEN 'UNFINALIZED'::text WHEN escapement.internal_task_is(t, 'marked'::text) THEN 'MARKED'::text WHEN ((t).cancel_requested AND ((t).action = 'RUN'::escapement.task_action)) THEN 'CANCELLING'::text ELSE 'CLAIMED'::text END WHEN (((t).key_hash IS NOT NULL) AND escapement.internal_task_is(t, 'replaced'::text)) THEN 'REPLACED'::text WHEN (((t).state = 'QUARANTINED'::escapement.task_state) OR ((t).due_at IS NOT NULL)) THEN ((t).state)::text WHEN ((t).state = 'UNKNOWN'::escapement.task_state) THEN 'PARKED'::text WHEN (((t).key_hash IS NULL) OR escapement.internal_task_is(t, 'deferred'::text)) THEN 'DEFERRED'::text ELSE 'FOLLOWER'::text END
+grant execute to PUBLIC
 grant execute to escapement_operator
 grant execute to escapement_reader
-grant execute to pg_read_all_data
 comment The state of a task. It is that of its row, or one of these:
   UNDECIDED    the request has no task yet
   DEFERRED     scheduled, but waits until ingest has caught up
@@ -5021,9 +5021,9 @@ function escapement.internal_status(t escapement.task)
   returns text
   language sql, stable, parallel safe
   RETURN CASE escapement.internal_state(t) WHEN 'MARKED'::text THEN 'DONE'::text WHEN 'UNFINALIZED'::text THEN 'DONE'::text WHEN 'REPLACED'::text THEN 'CANCELLED'::text WHEN 'CLAIMED'::text THEN 'RUNNING'::text WHEN 'CANCELLING'::text THEN 'RUNNING'::text WHEN 'SCHEDULED'::text THEN CASE WHEN ((t).attempt > 0) THEN 'RETRYING'::text ELSE 'SCHEDULED'::text END WHEN 'UNKNOWN'::text THEN 'RETRYING'::text WHEN 'PARKED'::text THEN 'PARKED'::text ELSE ((t).state)::text END
+grant execute to PUBLIC
 grant execute to escapement_operator
 grant execute to escapement_reader
-grant execute to pg_read_all_data
 comment internal_state() as the status of task_summaries.
 
 function escapement.internal_sweep_marks(p_from timestamp with time zone)
@@ -5048,11 +5048,11 @@ function escapement.internal_task_is(t escapement.task, p_what text)
   set jit=off
   set search_path=escapement, pg_temp
   body c63f3d2362ddf538d7cb96f9394ece80
+grant execute to PUBLIC
 grant execute to escapement_operator
 grant execute to escapement_reader
-grant execute to pg_read_all_data
 comment What other tables know about a task: whether it is 'marked', 'replaced' or 'deferred'. A view calls
-functions with its reader's rights, so internal_state() can't read these tables itself.
+functions with its reader's rights. So internal_state() can't read these tables, and everybody may call both.
 
 function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_millis bigint)
   returns bigint[]
@@ -7379,7 +7379,7 @@ function escapement.task_result(p_source text, p_id text, p_kind text, p_wait in
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 5e885826542688a84d53f9049cb7c370
+  body d19362ab8fc0aeb6c9aab1790f1ec876
 grant execute to escapement_app
 grant execute to escapement_operator
 comment The state and last failure of a request as in find_task(), and its result: null unless it is DONE and

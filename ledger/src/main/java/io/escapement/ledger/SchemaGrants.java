@@ -25,10 +25,10 @@ public final class SchemaGrants {
 
   private static final String PUBLIC = "public";
 
-  /** The forms that the migrations use. */
+  /** The forms that the migrations use. An operator may revoke their grants to {@code public}. */
   private static final Pattern STATEMENT =
       Pattern.compile(
-          "^(?:grant|revoke(?= all on (?:function|procedure))) (\\w+) on (?:function |procedure |schema )?([^;]+?)\\s+(?:to|from) ([^;]+);",
+          "^(?:grant|revoke(?= all on (?:function|procedure))) (\\w+) on (?:function |procedure |schema )?([^;]+?)\\s+(?:to(?: public,)?|from) ([^;]+);",
           Pattern.MULTILINE);
 
   /**

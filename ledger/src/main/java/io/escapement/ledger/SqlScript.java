@@ -48,11 +48,14 @@ record SqlScript(String name, String text) {
       Pattern.compile(
           "^create or replace (function|procedure) (escapement\\.\\w+)", Pattern.MULTILINE);
 
-  /** The statements that take a migration's functions away from {@code public}. */
+  /**
+   * The statements that take a migration's functions from {@code public}, unless it grants them.
+   */
   static String revocations(String migration) {
     return FUNCTION
         .matcher(migration)
         .results()
+        .filter(found -> !migration.contains(found.group(2) + " to public"))
         .map(found -> "revoke all on " + found.group(1) + " " + found.group(2) + " from public;\n")
         .collect(Collectors.joining());
   }

@@ -127,6 +127,15 @@ class ResultsPostgresTest {
   }
 
   @Test
+  void aWaitEndsWhenItsIdBelongsToAnotherKind() {
+    sql.run("select define_kind('other'), submit('/test', 'a', 'acme', 'other', 'v')");
+    sql.run("set statement_timeout = '1 min'");
+    assertThat(sql.run(result(FOREVER))).isEmpty();
+    assertThat(sql.run(call(FOREVER))).containsOnlyNulls();
+    sql.run("reset statement_timeout");
+  }
+
+  @Test
   void aWaitThatIsOverAnswersWithWhatThereIs() {
     assertThat(sql.run(result("'20 ms'"))).isEmpty();
     sql.run(SUBMIT);

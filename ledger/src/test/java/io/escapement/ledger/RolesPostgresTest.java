@@ -7,6 +7,7 @@ import static io.escapement.ledger.Role.READER;
 import static io.escapement.ledger.Role.RELAY;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
@@ -122,9 +123,9 @@ class RolesPostgresTest {
           entry("history", WATCHERS),
           entry("find_tasks", WATCHERS),
           entry("status_of", WATCHERS),
-          entry("internal_state", WATCHERS),
-          entry("internal_status", WATCHERS),
-          entry("internal_task_is", WATCHERS),
+          entry("internal_state", EVERYBODY),
+          entry("internal_status", EVERYBODY),
+          entry("internal_task_is", EVERYBODY),
           entry("activity", WATCHERS),
           entry("sample_backlog", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("retry", Set.of(OPERATOR)),
@@ -414,9 +415,26 @@ class RolesPostgresTest {
     assertThat(wrong).isEmpty();
   }
 
-  /** Everybody who can log in is PUBLIC. */
   @Test
-  void publicMayNothing() {
+  void aViewNeedsNoGrantsThatEarlierReleasesDidNotNeed() {
+    db.execute(
+        """
+        grant usage on schema escapement to pg_signal_backend;
+        grant execute on function escapement.idempotency_key to pg_signal_backend""");
+    try (OwnerSession sql = new OwnerSession(db)) {
+      for (String view : READABLE.keySet()) {
+        sql.run("begin; grant select on %s to pg_signal_backend".formatted(view));
+        assertThatCode(() -> sql.run("set local role pg_signal_backend; table " + view))
+            .as(view)
+            .doesNotThrowAnyException();
+        sql.run("rollback");
+      }
+    }
+  }
+
+  /** Everybody who can log in is PUBLIC. Views call functions with their reader's rights. */
+  @Test
+  void publicMayOnlyCallWhatViewsNeed() {
     assertThat(
             db.column(
                 """
@@ -437,7 +455,8 @@ class RolesPostgresTest {
                 where n.nspname = 'escapement' and a.grantee = 0
                 """))
         .as("what PUBLIC may; a new function needs 'revoke all on function ... from public'")
-        .isEmpty();
+        .containsExactlyInAnyOrder(
+            "function internal_state", "function internal_status", "function internal_task_is");
   }
 
   @Test
@@ -486,7 +505,7 @@ class RolesPostgresTest {
     db.execute("create function escapement.open_door() returns int language sql return 1");
     assertThatThrownBy(this::eachRoleCallsItsFunctionsAndNoOther)
         .hasMessageContaining("READER may call open_door");
-    assertThatThrownBy(this::publicMayNothing).hasMessageContaining("open_door");
+    assertThatThrownBy(this::publicMayOnlyCallWhatViewsNeed).hasMessageContaining("open_door");
     db.execute("grant select on escapement.task to escapement_reader");
     assertThatThrownBy(this::eachRoleReadsItsViewsAndNothingElse)
         .hasMessageContaining("READER may read task");

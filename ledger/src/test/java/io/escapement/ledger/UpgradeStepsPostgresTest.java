@@ -98,7 +98,8 @@ class UpgradeStepsPostgresTest {
             db.column(
                 """
                 select proname from pg_proc where pronamespace = 'escapement'::regnamespace
-                  and has_function_privilege('pg_monitor', oid, 'execute')"""))
+                  and has_function_privilege('pg_monitor', oid, 'execute')
+                  and not has_function_privilege('public', oid, 'execute')"""))
         .containsExactlyInAnyOrder("submit", "enqueue_all", "claim", "decide_enqueued");
   }
 

@@ -37,14 +37,11 @@ begin
       where p.pronamespace = c_old and n.pronamespace = c_new
     ) o(target, acl) cross join aclexplode(o.acl) a
     union
-    -- These views now call the functions, with the rights of their reader.
-    select format('grant execute on function escapement.%s to %s', f.name,
-             case a.grantee when 0 then 'public' else a.grantee::regrole::text end)
+    -- These views now call the function, with the rights of their reader.
+    select 'grant execute on function escapement.idempotency_key to '
+           || case a.grantee when 0 then 'public' else a.grantee::regrole::text end
     from pg_class cross join aclexplode(relacl) a
-      cross join unnest('{idempotency_key, internal_state, internal_status, internal_task_is}'::text[]) f(name)
-    where relnamespace in (c_old, c_new) and case f.name
-      when 'idempotency_key' then relname in ('quarantine', 'needs_review')
-      else relname in ('quarantine', 'in_flight', 'requests') end
+    where relnamespace in (c_old, c_new) and relname in ('quarantine', 'needs_review')
     union
     select format('create or replace view %s %s as %s', v.oid::regclass,
              'with (' || array_to_string(v.reloptions, ', ') || ')',

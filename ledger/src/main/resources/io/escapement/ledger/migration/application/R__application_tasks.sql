@@ -118,7 +118,7 @@ begin
   perform require_task_kind('read', p_source, p_kind);
   loop
     -- One statement, so that all of it is from one snapshot.
-    select r.state, r.failure, r.due_at,
+    select r.state, r.failure, r.due_at, r.kind,
            case when r.state = 'DONE' then
              (select f.bytes from effect f where f.task_id = n.task and f.bytes <> '') end as result,
            case when r.undecided then
@@ -129,8 +129,8 @@ begin
     from (select x.id, (select i.first_task from intent i where i.namespace = p_source and i.event_id = x.id)
           from newest_id(p_source, p_id) x(id)) n(id, task),
       stored_request(p_source, n.id, null) r
-    where r.kind = p_kind;
-    exit when p_wait is null or v_known.state in ('DONE', 'FAILED', 'CANCELLED');
+    where r.kind = p_kind or not r.undecided;
+    exit when p_wait is null or v_known.kind <> p_kind or v_known.state in ('DONE', 'FAILED', 'CANCELLED');
     if current_setting('transaction_isolation') in ('repeatable read', 'serializable') then
       raise exception 'a transaction at % never sees the task end; wait outside of it, or at READ COMMITTED',
         upper(current_setting('transaction_isolation')) using errcode = '25000';
@@ -143,11 +143,11 @@ begin
     perform pg_sleep_for(least(v_pause, c_end - clock_timestamp()));
     v_pause := least(2 * v_pause, '250 milliseconds');
   end loop;
-  return query select v_known.state, v_known.result, v_known.failure where v_known.state is not null;
+  return query select v_known.state, v_known.result, v_known.failure where v_known.kind = p_kind;
 end $$;
 grant execute on function escapement.task_result to escapement_app, escapement_operator;
 
--- Waits like task_result(), but commits between its polls, so it keeps no snapshot. Call it outside of a
+-- Waits like task_result(), but commits every second, so it keeps no old snapshot. Call it outside of a
 -- transaction, without the last three arguments. They are null if there is no such request.
 --
 -- A procedure that commits can have neither settings nor its owner's rights.
@@ -156,16 +156,15 @@ create or replace procedure escapement.await_result(p_source text, p_id text, p_
 language plpgsql as $$
 declare
   c_end constant timestamptz := clock_timestamp() + interval '1 second' * extract(epoch from p_wait);
-  v_pause interval := '10 milliseconds';
+  v_until timestamptz;
 begin
   loop
-    select r.* into state, result, failure from escapement.task_result(p_source, p_id, p_kind) r;
-    exit when state in ('DONE', 'FAILED', 'CANCELLED', 'QUARANTINED') or (clock_timestamp() < c_end) is not true
-      or state = 'UNKNOWN' and exists (
-        select from escapement.find_task(p_source, p_id, p_kind) f where f.state = 'UNKNOWN' and f.due_at is null);
-    perform pg_sleep_for(least(v_pause, c_end - clock_timestamp()));
-    v_pause := least(2 * v_pause, '250 milliseconds');
     commit;
+    set transaction isolation level read committed;
+    v_until := least(c_end, clock_timestamp() + interval '1 second');
+    select r.* into state, result, failure
+    from escapement.task_result(p_source, p_id, p_kind, case when p_wait is not null then v_until - clock_timestamp() end) r;
+    exit when (clock_timestamp() between v_until and c_end) is not true;
   end loop;
 end $$;
 grant execute on procedure escapement.await_result to escapement_app, escapement_operator;

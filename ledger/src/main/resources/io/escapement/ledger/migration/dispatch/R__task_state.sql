@@ -23,7 +23,7 @@ begin
 end $$;
 
 -- What other tables know about a task: whether it is 'marked', 'replaced' or 'deferred'. A view calls
--- functions with its reader's rights, so internal_state() can't read these tables itself.
+-- functions with its reader's rights. So internal_state() can't read these tables, and everybody may call both.
 create or replace function escapement.internal_task_is(t escapement.task, p_what text) returns boolean
 language plpgsql stable parallel safe security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
@@ -35,7 +35,7 @@ begin
     when 'deferred' then return exists (select from deferred where task_id = t.id);
   end case;
 end $$;
-grant execute on function escapement.internal_task_is to escapement_operator, escapement_reader, pg_read_all_data;
+grant execute on function escapement.internal_task_is to public, escapement_operator, escapement_reader;
 
 -- The state of a task. It is that of its row, or one of these:
 --   UNDECIDED    the request has no task yet
@@ -63,7 +63,7 @@ return case
   when t.state = 'UNKNOWN' then 'PARKED'
   when t.key_hash is null or escapement.internal_task_is(t, 'deferred') then 'DEFERRED'
   else 'FOLLOWER' end;
-grant execute on function escapement.internal_state to escapement_operator, escapement_reader, pg_read_all_data;
+grant execute on function escapement.internal_state to public, escapement_operator, escapement_reader;
 
 -- internal_state() as one of the eight values.
 create or replace function escapement.state_of(t escapement.task) returns escapement.task_state
@@ -80,4 +80,4 @@ return case escapement.internal_state(t)
   when 'SCHEDULED' then case when t.attempt > 0 then 'RETRYING' else 'SCHEDULED' end
   when 'UNKNOWN' then 'RETRYING' when 'PARKED' then 'PARKED'
   else t.state::text end;
-grant execute on function escapement.internal_status to escapement_operator, escapement_reader, pg_read_all_data;
+grant execute on function escapement.internal_status to public, escapement_operator, escapement_reader;
