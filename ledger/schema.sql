@@ -3107,7 +3107,7 @@ function escapement.advance_heads(p_keys uuid[], OUT started escapement.task[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 7a6931af95ed7737a213ddbef286655d
+  body fd9445d7a6b3eea55260108afb771d14
 comment For each of some distinct keys whose head has ended, makes the first follower the head. The new
 head gets its due time and a hint, unless it is quarantined or deferred. Also updates
 next_due_at. Returns the tasks that got a due time, and the keys that were skipped because of a
@@ -3823,7 +3823,7 @@ function escapement.declare_kind(p_source text, p_name text, p_queue text, p_cha
   language plpgsql, volatile, parallel unsafe, security definer
   set idle_in_transaction_session_timeout=10s
   set search_path=escapement, pg_temp
-  body cb37c8280e25a93e2ae6990cb8be8925
+  body 93d88f8b7111fee0b66649de7e84d999
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Creates or changes a kind as an application's code declares it. p_source is the application's
@@ -4306,7 +4306,7 @@ function escapement.fire_schedules(p_limit integer, OUT fired integer, OUT wait_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 247e3dd00a6c1610b3c1ef698f202450
+  body 0d08c491bda8dd51fe8e4dd14af0026c
 grant execute to escapement_ingest
 comment Fires due schedules, at most p_limit, and skips locked ones. Returns the number of requests, and
 the microseconds until the next call has work: 0 if it may have work now, null if no schedule
@@ -4381,7 +4381,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body e601e5fe7759f4566cd3641625a6e2c1
+  body 8d7980925cd5b9d18d6e296ee5e228b1
 grant execute to escapement_dispatcher
 comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
 intent's acceptance and latest issued_at must be another hour older, so that a record that is
@@ -4845,9 +4845,9 @@ instead of all:
 
 function escapement.internal_kafka_channels()
   returns TABLE(channel text, queue text)
-  language plpgsql, stable, parallel unsafe, security definer
+  language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 23445727ea07be0f71bb668a45ffff72
+  body 94de2cf85fa405142246e72b59ddb9d8
 grant execute to escapement_dispatcher
 comment The Kafka channels that the login may claim, with each queue in which their tasks can wait.
 
@@ -4970,7 +4970,7 @@ function escapement.internal_require_kafka_channel(p_name text)
   returns text
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 20df38c1ae1c7587ec8ccfb349ca5a2c
+  body b3ad1afaa5804992e444122f11ffb7d8
 grant execute to escapement_app
 grant execute to escapement_operator
 comment Returns p_name, or raises an error if no Kafka channel has this name.
@@ -5785,7 +5785,7 @@ function escapement.move_position(p_topic_id uuid, p_partition integer, p_expect
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body e2eca20d6a3bf5c089333563909b1f0a
+  body c913dbc5f309f88ce528c4c1a22ae17d
 grant execute to escapement_operator
 comment Moves the position of a partition whose log does not match it, for example after records were
 lost. Undecided records before the new position are skipped. Decided records after it are decided
@@ -5981,7 +5981,7 @@ function escapement.parse_cron(p_cron text)
   returns escapement.recurrence
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body e8e096cc72c6a87796163735c4ed453a
+  body 069c3420a789d8604b0d66f6bdbb97a1
 comment A recurrence without its zone, from five fields, Spring's six, or a macro.
 
 function escapement.partitions_behind()
@@ -6115,7 +6115,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4f0713cb3cbee715ff655cccf74d1916
+  body 8098deb7aacc39b9bfec034401a293fd
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -6214,7 +6214,7 @@ function escapement.read_ahead(p_topic_id uuid, p_partition integer, p_from bigi
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2f816b9c0d8a174053cfa98442f2ba6b
+  body 41fdc9793dc163fa28ba766d5612c0a2
 grant execute to escapement_ingest
 comment Stores the commands that a held partition has from offset p_from up to p_next. Does nothing if
 that would leave a gap, because an operator or a failover has moved the position back.
@@ -6289,7 +6289,7 @@ function escapement.record_activity()
   language plpgsql, volatile, parallel unsafe, security definer
   set jit=off
   set search_path=escapement, pg_temp
-  body 6a90089b6c05a52cd0ad3a489a55a61e
+  body 5b2754aa3c3ac75246831a5363dd6d1d
 comment Runs under the lock on the global budget, so no two sessions update a minute at once.
 
 function escapement.record_address(p_task bigint, p_action escapement.task_action, p_key bigint, p_due timestamp with time zone)
@@ -6599,7 +6599,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8b9cfc4610ce549935e26cebdf972469
+  body 3cf1b8f5792db95c24798425ed5d8bae
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -6873,7 +6873,7 @@ function escapement.run_now(p_task bigint, p_attempt integer, p_reason text DEFA
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 6ef85dc46810c5dab9e8a38c18dda664
+  body 6fe89806f7da4066a39c89d11a688982
 grant execute to escapement_operator
 comment reschedule() to now, except that a task that is due already keeps its due time: a later one would
 put it behind the rest of the backlog.
@@ -6922,7 +6922,7 @@ function escapement.sample_backlog()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 29236053bb25fc60e6a38ac8495b3bcf
+  body a7c4c59f7c34def4afba9744166d2f2a
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 grant execute to escapement_relay
@@ -7272,7 +7272,7 @@ function escapement.stored_request(p_source text, p_id text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4ee32917db7311e293f9c3f2cbe9d3fa
+  body 41e1968d1545d3a706a57438269335ab
 comment The request with a source and id, and its task; no row if there is none. For kinds with the routing
 FIXED. It is one query, so it finds a request that ingest is deciding. The data is null unless
 the request has the kind p_kind.
@@ -7342,9 +7342,8 @@ one. p_passed is the number of occurrences before p_reached, which are dropped.
 
 function escapement.task_hint(p_task escapement.task)
   returns text
-  language sql, stable, parallel unsafe, security definer
-  set search_path=escapement, pg_temp
-  body 52ce2696d0dfa645b73f7bfbada4537b
+  language sql, stable, parallel unsafe
+  RETURN escapement.hint_line((p_task).queue, (p_task).id, (p_task).tenant, ((p_task).slot)::integer, escapement.to_micros((p_task).due_at))
 comment A dispatch hint: the task waits until its due time.
 
 function escapement.task_ids(p_count integer)
@@ -7456,7 +7455,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 428da356258968917ac8250957bf7a5b
+  body eda5ae49b08a25196722c30c94fe2b26
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.

@@ -7,19 +7,14 @@ create or replace function escapement.move_position(p_topic_id uuid, p_partition
   p_expected bigint, p_position bigint, p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  v_row ingest_position%rowtype;
-  v_result text;
+  c_row constant ingest_position := (
+    select p from ingest_position p where topic_id = p_topic_id and partition = p_partition for update);
+  c_result constant text := case when c_row.topic_id is null then 'NOT_FOUND'
+    when c_row.position is distinct from p_expected then 'STALE' else 'MOVED' end;
 begin
   perform raise_fault('position', 'must be the offset of the next record to decide, 0 or more')
   where p_position is null or p_position < 0;
-  select * into v_row from ingest_position
-    where topic_id = p_topic_id and partition = p_partition for update;
-  v_result := case
-    when not found then 'NOT_FOUND'
-    when v_row.position is distinct from p_expected then 'STALE'
-    else 'MOVED'
-  end;
-  if v_result = 'MOVED' then
+  if c_result = 'MOVED' then
     update ingest_position
     set position = p_position, epoch = null, updated_at = clock_timestamp(), stopped = null,
         held_since = null, held_for = null, read_ahead_to = null
@@ -29,7 +24,7 @@ begin
       and (decision is null or "offset" < p_position);
   end if;
   return record_action('move_position',
-    concat(v_row.topic, '-', p_partition, ' (topic id ', p_topic_id, '): ', p_expected, ' to ',
-      p_position), p_reason, v_result);
+    concat(c_row.topic, '-', p_partition, ' (topic id ', p_topic_id, '): ', p_expected, ' to ', p_position),
+    p_reason, c_result);
 end $$;
 grant execute on function escapement.move_position to escapement_operator;

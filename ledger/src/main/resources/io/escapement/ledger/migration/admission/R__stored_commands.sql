@@ -34,8 +34,7 @@ begin
   insert into stored_command (topic, topic_id, partition, "offset", tenant, source, event_id, type,
     data, value, envelope, issued_at, target, run_at)
   select v_topic, p_topic_id, p_partition, u."offset", p_tenant, u.source, u.event_id, u.type,
-         u.data, u.value, u.envelope, timestamptz 'epoch' + u.issued * interval '1 microsecond',
-         target,
+         u.data, u.value, u.envelope, from_micros(u.issued), target,
          case when exists (select from intents_of(u.source, target, p_tenant))
                 or exists (select from enqueued e where e.source = u.source and e.event_id = target)
            then now() end

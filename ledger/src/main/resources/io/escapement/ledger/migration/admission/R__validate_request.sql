@@ -1,14 +1,6 @@
 -- The rules for requests, shared by all ways into the ledger. Functions without settings of their
 -- own can be inlined.
 
-create or replace function escapement.to_micros(at timestamptz) returns bigint
-language sql stable parallel safe
-return (extract(epoch from at) * 1000000)::bigint;
-
-create or replace function escapement.from_micros(micros bigint) returns timestamptz
-language sql stable parallel safe
-return timestamptz 'epoch' + micros * interval '1 microsecond';
-
 -- When the tasks of a request are due. The time is in the past only for an occurrence that inherits
 -- the due time of a dropped one.
 create or replace function escapement.due_micros(due bigint, issued bigint, schedule text[], now bigint)

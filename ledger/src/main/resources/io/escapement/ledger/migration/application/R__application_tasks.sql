@@ -35,8 +35,7 @@ begin
   state := case internal_state(v_task)
     when 'UNDECIDED' then case when v_request.cancelled then 'CANCELLED' else 'SCHEDULED' end
     when 'CLAIMED' then 'RUNNING' when 'CANCELLING' then 'CANCELLED' when 'SUPPRESSED' then 'FAILED'
-    when 'MARKED' then 'DONE' when 'UNFINALIZED' then 'DONE' when 'REPLACED' then 'CANCELLED'
-    else v_task.state::text end;
+    else state_of(v_task)::text end;
   if state in ('SCHEDULED', 'UNKNOWN') then
     due_at := case when undecided then v_request.due_at else coalesce(v_task.due_at, withheld_due(v_task.id)) end;
   end if;

@@ -102,10 +102,8 @@ declare
 begin
   perform require_kind_name(p_name);
   -- The name may become the pattern of a grant.
-  if strpos(p_name, '*') > 0 or p_queue is null or p_source is null then
-    raise exception 'kind %: needs a source, a queue and a name without *', cut(p_name, 255)
-      using errcode = '22023';
-  end if;
+  perform raise_fault('kind ' || cut(p_name, 255), 'needs a source, a queue and a name without *')
+  where strpos(p_name, '*') > 0 or p_queue is null or p_source is null;
   loop
     select k, d into v_stored
     from kind k left join kind_declaration d on d.kind = k.name where k.name = p_name;

@@ -73,9 +73,7 @@ declare
   v_others int;
   v_restart boolean;
 begin
-  if p_limit not between 1 and 100000 then
-    raise exception 'forget: the limit is from 1 to 100000' using errcode = '22023';
-  end if;
+  perform raise_fault('forget', 'the limit is from 1 to 100000') where p_limit not between 1 and 100000;
   select case when p_recent then frontier else next_intent end into v_from
   from retention for update skip locked;
   if not found then

@@ -134,9 +134,7 @@ begin
         outcome_line('redriven', r.id, i.namespace, i.event_id, r.tenant, r.kind, r.channel, r.number,
           r.seen, r.detail, false, null, i.traceparent) end,
       case
-        when r.next_due_at is not null then
-          hint_line(r.queue, r.id, r.tenant, r.slot,
-            (extract(epoch from r.next_due_at) * 1000000)::bigint)
+        when r.next_due_at is not null then hint_line(r.queue, r.id, r.tenant, r.slot, to_micros(r.next_due_at))
         when r.next_state <> 'SCHEDULED' then -- not a follower
           outcome_line(case when r.next_state = 'UNKNOWN' then 'parked'
                             else lower(r.next_state::text) end,

@@ -57,7 +57,7 @@ begin
           then now() end)
       where t.id = any(v_successors) and t.state <= 'SCHEDULED' and t.due_at is null
         and not exists (select from deferred d where d.task_id = t.id offset 0)
-      returning t as task, hint_line(t.queue, t.id, t.tenant, t.slot, to_micros(t.due_at)) as hint
+      returning t as task, task_hint(t) as hint
     ),
     key_events as ( -- a quarantined head may have a replacement
       insert into key_slip (key_hash)

@@ -75,12 +75,13 @@ as $$
            'check the brokers, and the network to them: escapement doctor'
     from without_kafka having count(*) > 0
     union all
-    -- BlockedPartition in the relay writes this form.
-    select distinct 1, 'ACT', 'KAFKA_BLOCKED', substring(t.trouble from 'blocks (\S+) at'),
-           null::timestamptz, split_part(t.trouble, '; to fix it: ', 1),
-           split_part(t.trouble, '; to fix it: ', 2)
-    from running cross join lateral unnest(troubles) t(trouble)
-    where starts_with(t.trouble, 'an open Kafka transaction blocks ')
+    -- BlockedPartition in the relay and PublishProblems in the dispatcher write these forms.
+    select distinct f.rank, f.severity, f.problem, substring(t.trouble from f.subject), null::timestamptz,
+           split_part(t.trouble, '; to fix it: ', 1), split_part(t.trouble, '; to fix it: ', 2)
+    from running cross join lateral unnest(troubles) t(trouble) join (values
+      (1, 'ACT', 'KAFKA_BLOCKED', 'an open Kafka transaction blocks ', 'blocks (\S+) at'),
+      (6, 'LOOK', 'NOT_PUBLISHED', 'can''t publish to ', ' to ([^:]+): '))
+      f(rank, severity, problem, beginning, subject) on starts_with(t.trouble, f.beginning)
     union all
     select 2, 'ACT', 'NO_' || upper(p.part), p.part,
            (select max(seen_at) from silent s where s.part = p.part),
@@ -134,12 +135,6 @@ as $$
              o.name),
            'see why: escapement failures'
     from outage o
-    union all
-    -- PublishProblems in the dispatcher writes this form.
-    select distinct 6, 'LOOK', 'NOT_PUBLISHED', substring(t.trouble from ' to ([^:]+): '), null::timestamptz,
-           split_part(t.trouble, '; to fix it: ', 1), split_part(t.trouble, '; to fix it: ', 2)
-    from running cross join lateral unnest(troubles) t(trouble)
-    where starts_with(t.trouble, 'can''t publish to ')
     union all
     select 7, case when d.due_since < now() - interval '1 minute' then 'ACT' else 'LOOK' end,
            'WORK_LATE', d.queue, d.due_since,

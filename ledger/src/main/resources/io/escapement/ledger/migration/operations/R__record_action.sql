@@ -19,7 +19,5 @@ $$;
 
 -- A dispatch hint: the task waits until its due time.
 create or replace function escapement.task_hint(p_task escapement.task) returns text
-language sql stable security definer set search_path = escapement, pg_temp as $$
-  select hint_line(p_task.queue, p_task.id, p_task.tenant, p_task.slot,
-    (extract(epoch from p_task.due_at) * 1000000)::bigint);
-$$;
+language sql stable
+return escapement.hint_line(p_task.queue, p_task.id, p_task.tenant, p_task.slot, escapement.to_micros(p_task.due_at));

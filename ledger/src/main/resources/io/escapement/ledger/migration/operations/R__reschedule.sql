@@ -14,38 +14,29 @@ language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off
 as $$
 declare
-  v_task task%rowtype;
-  v_state text;
-  v_result text;
+  t constant task := lock_task(p_task);
+  c_state constant text := internal_state(t);
+  c_due constant timestamptz := greatest(p_due, clock_timestamp());
+  c_result constant text := case
+    when t.id is null then 'NOT_FOUND'
+    when c_state in ('CLAIMED', 'CANCELLING') then 'RUNNING'
+    when c_state not in ('SCHEDULED', 'UNKNOWN', 'DEFERRED', 'FOLLOWER') then 'NOT_WAITING'
+    when t.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
+    else 'RESCHEDULED' end;
 begin
   perform require_due(p_due);
-  v_task := lock_task(p_task);
-  v_state := internal_state(v_task);
-  v_result := case
-    when v_task.id is null then 'NOT_FOUND'
-    when v_state in ('CLAIMED', 'CANCELLING') then 'RUNNING'
-    when v_state not in ('SCHEDULED', 'UNKNOWN', 'DEFERRED', 'FOLLOWER') then 'NOT_WAITING'
-    when v_task.attempt is distinct from p_attempt then 'WRONG_ATTEMPT'
-    else 'RESCHEDULED'
-  end;
   -- A record that is due and stays due keeps its position in its key.
-  if v_result = 'RESCHEDULED' and v_task.record_due is not null
-     and greatest(p_due, v_task.record_due) > clock_timestamp() then
-    update task set record_due = greatest(p_due, clock_timestamp()) where id = p_task;
+  if c_result = 'RESCHEDULED' and t.record_due is not null and greatest(p_due, t.record_due) > clock_timestamp() then
+    update task set record_due = c_due where id = p_task;
   end if;
-  if v_result = 'RESCHEDULED' and v_state in ('DEFERRED', 'FOLLOWER') then
-    update deferred set due_at = greatest(p_due, clock_timestamp()) where task_id = p_task;
-    perform reschedule_follower(p_task, greatest(p_due, clock_timestamp()));
-  elsif v_result = 'RESCHEDULED' then
-    update task
-      set due_at = greatest(p_due, clock_timestamp(),
-            case when uncertain then query_from(id, channel) end)
-      where id = p_task and attempt = p_attempt
-      returning * into v_task;
-    insert into outbox (events) values (task_hint(v_task));
+  if c_result = 'RESCHEDULED' and c_state in ('DEFERRED', 'FOLLOWER') then
+    update deferred set due_at = c_due where task_id = p_task;
+    perform reschedule_follower(p_task, c_due);
+  elsif c_result = 'RESCHEDULED' then
+    update task set due_at = greatest(c_due, case when uncertain then query_from(id, channel) end) where id = p_task;
+    insert into outbox (events) select task_hint(x) from task x where id = p_task;
   end if;
-  return record_action('reschedule', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
-    v_result);
+  return record_action('reschedule', p_task || '/' || coalesce(p_attempt::text, ''), p_reason, c_result);
 end $$;
 grant execute on function escapement.reschedule to escapement_operator;
 
@@ -55,9 +46,8 @@ create or replace function escapement.run_now(p_task bigint, p_attempt int,
   p_reason text default null) returns text
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
-  t task;
+  t constant task := lock_task(p_task);
 begin
-  t := lock_task(p_task);
   if state_of(t) <= 'UNKNOWN' and t.attempt = p_attempt and t.due_at <= clock_timestamp() then
     return record_action('reschedule', p_task || '/' || p_attempt, p_reason, 'RESCHEDULED');
   end if;

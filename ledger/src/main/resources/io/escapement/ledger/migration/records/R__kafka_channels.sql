@@ -42,24 +42,18 @@ grant execute on function escapement.define_kafka_channel to escapement_operator
 
 -- The Kafka channels that the login may claim, with each queue in which their tasks can wait.
 create or replace function escapement.internal_kafka_channels() returns table (channel text, queue text)
-language plpgsql stable security definer set search_path = escapement, pg_temp as $$
-declare
-  v_name text;
-begin
-  for v_name in select name from kind where key_mode is not null and topics is not null loop
-    continue when not may_use_kind('claim', v_name);
-    return query select r.channel, r.queue from route r where r.kind = v_name;
-  end loop;
-end $$;
+language sql stable security definer set search_path = escapement, pg_temp as $$
+  select r.channel, r.queue from kind k join route r on r.kind = k.name
+  where k.key_mode is not null and k.topics is not null and may_use_kind('claim', k.name);
+$$;
 grant execute on function escapement.internal_kafka_channels to escapement_dispatcher;
 
 -- Returns p_name, or raises an error if no Kafka channel has this name.
 create or replace function escapement.internal_require_kafka_channel(p_name text) returns text
 language plpgsql stable security definer set search_path = escapement, pg_temp as $$
 begin
-  if not exists (select from kind where name = p_name and topics is not null) then
-    perform raise_fault(null, no_kafka_channel(p_name));
-  end if;
+  perform raise_fault(null, no_kafka_channel(p_name))
+  where not exists (select from kind where name = p_name and topics is not null);
   return p_name;
 end $$;
 grant execute on function escapement.internal_require_kafka_channel to escapement_app, escapement_operator;

@@ -119,13 +119,10 @@ declare
     when c_upper = '@MONTHLY' then '0 0 1 * *'
     when c_upper in ('@YEARLY', '@ANNUALLY') then '0 0 1 1 *'
     else regexp_replace(c_upper, '^CRON\(((\S+ ){5}\S+)\)$', '\1') end, ' ');
-  c_fault constant text := cron_dialect_fault(c_cron, c_fields);
   v_five text[] := array(select replace(unnest(c_fields[cardinality(c_fields) - 4:]), '?', '*'));
   r recurrence;
 begin
-  if c_fault is not null then
-    raise exception '%', c_fault using errcode = '22023';
-  end if;
+  perform raise_fault(null, cron_dialect_fault(c_cron, c_fields));
   r.either_day := cardinality(c_fields) = 5 and v_five[3] !~ '^\*' and v_five[5] !~ '^\*';
   if cardinality(c_fields) = 6 then
     -- Spring's weekdays run from Monday (1) to Sunday (7), which matters for steps.

@@ -308,7 +308,7 @@ declare
   c_early constant interval := '10 seconds';
   c_now constant timestamptz := schedule_clock();
   -- Only whole minutes have many schedules that are due at the same instant.
-  c_minute constant timestamptz := date_bin('1 minute', c_now + c_early, timestamptz 'epoch');
+  c_minute constant timestamptz := minute_of(c_now + c_early);
   v_next timestamptz :=
     (select wake_at from schedule where wake_at is not null order by wake_at limit 1);
   v_row_ids tid[];

@@ -17,7 +17,7 @@ begin
          greatest(1000 * date_part('epoch', sum(lateness)), 0),
          greatest(1000 * date_part('epoch', max(max_lateness)), 0),
          max(at) filter (where failures > 0)
-  from (select *, date_bin('1 minute', at, timestamptz 'epoch') as minute from applied
+  from (select *, minute_of(at) as minute from applied
         where (claims > 0 or failures > 0 or state = 'DONE') and kind is not null
           and at > now() - interval '25 hours') s
   group by grouping sets ((minute, kind), (minute))
@@ -42,7 +42,7 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 declare
   c_most_tasks constant int := 500000;
-  c_minute constant timestamptz := date_bin('1 minute', now(), timestamptz 'epoch');
+  c_minute constant timestamptz := minute_of(now());
   c_before constant timestamptz := c_minute - interval '26 hours';
 begin
   if exists (select from backlog_sample where kind = '' and minute = c_minute)
