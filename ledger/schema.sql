@@ -6277,9 +6277,9 @@ comment internal_reclaim() for all kinds of some slots. Leases that ended before
 
 function escapement.record_action(p_action text, p_target text, p_reason text, p_result text)
   returns text
-  language sql, volatile, parallel unsafe, security definer
+  language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a84bb119760420176543d2d7b0246213
+  body e0f36c0732f6d37338ffe5d33a5d2245
 comment Records an operator's action, limits how long the transaction may be idle, and returns p_result.
 If the action comes from a command, run_command_once() has stored the command's identity in a
 setting of the transaction.
