@@ -1006,7 +1006,8 @@ table escapement.stored_lane (
   channel text not null,
   since timestamp with time zone not null,
   turn timestamp with time zone not null,
-  served integer not null
+  served integer not null,
+  waits_since timestamp with time zone
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=5000)
 replica identity f
 CREATE INDEX stored_lane_tenant ON escapement.stored_lane USING btree (tenant, turn)
@@ -3015,14 +3016,14 @@ comment tasks: the number of tasks
 comment due: how many are due
 comment oldest_due_at: the due time of the oldest
 
-function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_waiter text, p_limit integer, p_stays_open boolean, OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_refusal[])
+function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_waiter text, p_limit integer, p_stays_open boolean, p_waits escapement.limit_waiter[], OUT others bigint[], OUT allowed bigint[], OUT taken_at timestamp with time zone, OUT refused escapement.claim_refusal[])
   returns record
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 086080be6b8d3dedef087218e967d84e
+  body 935e3175e81a879f4dd237d52deb79e2
 comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
 from all its limits or from none. A task and its limits are locked only if all the limits seem to
 have room. So asking a full limit again locks and writes nothing.
@@ -3119,7 +3120,7 @@ function escapement.advance_keys(p_limit integer, p_within interval DEFAULT NULL
   returns TABLE(task_id bigint, queue text, tenant text, slot integer, due_at timestamp with time zone, more boolean)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 6a13584d90e7c9752da7dcab916d5006
+  body a3ad0ec633cf64678118af57c5361bd0
 grant execute to escapement_dispatcher
 grant execute to escapement_ingest
 comment take_key_events() for all keys. p_within is deprecated and has no effect.
@@ -4706,7 +4707,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body ab2febe9cca1a93be1a84070894929e1
+  body 5ad04c29d122805cbf2a581225458ec6
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -5269,24 +5270,26 @@ function escapement.iso(p_time timestamp with time zone)
   RETURN to_char((p_time AT TIME ZONE 'UTC'::text), 'YYYY-MM-DD"T"HH24:MI:SS"Z"'::text)
 comment Formats a time as ISO 8601 in UTC. The ids of occurrences contain this format.
 
-function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most integer, p_routes escapement.due_lane[], p_limited boolean, p_from timestamp with time zone, OUT kept escapement.due_lane[])
+function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most integer, p_routes escapement.due_lane[], p_limited boolean, p_from timestamp with time zone, p_waits escapement.limit_waiter[], p_waiters integer, OUT kept escapement.due_lane[])
   returns escapement.due_lane[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 73e8b0e03dad939b57cfbab03387d2c9
+  body 89ce86529552a2a797d9674d00a0fc29
 comment Returns the lanes that stay in a cursor, and stores the others. All stay if they are at most p_most
 and no lane of p_routes waits for its turn. Otherwise only new lanes and whole routes stay. Beside
 stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
-as many tasks as its weight.
+as many tasks as its weight. The tenants of p_waits have got none, and go on waiting. Permits are kept
+for at most p_waiters lanes, so that a slow caller does not hold up all tenants.
 
-function escapement.kept_permits(s escapement.limit_state, p_waiter text)
+function escapement.kept_permits(s escapement.limit_state, p_waiter text, p_waits escapement.limit_waiter[] DEFAULT NULL::escapement.limit_waiter[])
   returns integer
-  language plpgsql, immutable, parallel unsafe
+  language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 365b81293ba29ffb57e07b8c5ffab320
+  body 5faf6e4647e9a93aadca1ac499580801
 comment How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
 the first to ask again, so the others could starve. One permit is therefore kept for each
-dispatcher that has been refused for a second.
+dispatcher that has been refused for a second. One is also kept for a tenant's stored lanes that have
+waited as long, until shortly after their turn. p_waits has the tenants whose lanes the caller has taken.
 
 function escapement.key_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
@@ -5432,13 +5435,13 @@ function escapement.lease_of(t escapement.task, p_routing text, p_timeout interv
 comment The lease of a claimed task, with the columns of the type task_lease. It is inlined. During an
 upgrade, the type can have more columns. "return query" would then fail, so callers use a loop.
 
-function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer, p_worker boolean DEFAULT false)
+function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer, p_worker boolean DEFAULT false, p_waits escapement.limit_waiter[] DEFAULT NULL::escapement.limit_waiter[])
   returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal)
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body e7822aab1b39a7e9d3f8f30ee65d019d
+  body b807c2b7df79de7a4f2476e9c8d1c92d
 comment Leases tasks that the login may claim; no other function does. Each existing task gets a row with
 either its lease or one of these reasons:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
@@ -5702,9 +5705,9 @@ function escapement.match_stored_lanes(p_queue text, p_found escapement.due_lane
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 950d57d969a9953db8809a947934cefd
+  body f5893a9787301984d09474ba2e69ca15
 comment Splits found lanes into new ones, oldest first, and stored ones whose turn has come. A stored lane
-keeps its turn, and goes back to the task that was found.
+keeps its turn, and goes back to the task that was found. Its wait ends if wake_lanes() has missed it.
 
 function escapement.matching_entries(p_entries escapement.list_entry[], f escapement.task_filter, p_limit integer)
   returns escapement.list_entry[]
@@ -5853,16 +5856,17 @@ function escapement.next_transactions(p_tenant text, p_from bigint, p_limit inte
   body 4fe23995efd0f1b2a72a7c0c4f842eb8
 comment The first transactions from p_from on that have new requests of a tenant.
 
-function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_least integer, p_most integer, p_from timestamp with time zone, OUT lanes escapement.due_lane[])
-  returns escapement.due_lane[]
+function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[], p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room, p_limited boolean, p_full escapement.claim_refusal[], p_least integer, p_most integer, p_from timestamp with time zone, OUT lanes escapement.due_lane[], OUT waits escapement.limit_waiter[])
+  returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 82f2dc8b362b59a5ee20355260c40109
+  body 73963736e258be9b0812cd86b32c474f
 comment Takes the stored lanes whose turn has come, about as many as can be served, from p_least to p_most.
 New lanes among p_lanes must not crowd them out. It takes a tenant's lanes together, because they
 share its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
 
 A lane of p_waiting with an earlier turn is locked, perhaps by an open transaction. It is returned too.
+"waits" says since when the tenants' lanes have waited for their limits.
 
 function escapement.no_kafka_channel(p_name text)
   returns text
@@ -6853,7 +6857,7 @@ function escapement.run_command(p_source text, p_type text, p_arguments jsonb, p
   language plpgsql, volatile, parallel unsafe, security definer
   set IntervalStyle=postgres
   set search_path=escapement, pg_temp
-  body c1a4fc550e408b787a034261cafc7b7a
+  body 594ed925a33544418f659e7a7dcc4112
 comment Calls the function that a command names, with null for absent arguments. No text from the
 record gets into the statement unchecked: command_arguments() has looked up the name, and the
 parameters come from command_parameters().

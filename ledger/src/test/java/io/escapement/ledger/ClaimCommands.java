@@ -157,6 +157,10 @@ final class ClaimCommands {
     work.checkIdempotencyKeys(chosen, got);
     Predicate<ModelTask> waits =
         behind(choice.due.stream().filter(t -> ModelClaims.lostLeases(t) > 0).toList());
+    // A claim that has a task ends after ten rounds, and each suspect can take one.
+    if (leased > 0 && result.answers().size() - got.size() >= 5) {
+      waits = waits.or(t -> result.backlog().stream().anyMatch(lane -> holds(lane, t)));
+    }
     if (search) {
       choice.assertComplete(chosen, leased == limit, waits);
     } else if (leased < limit) {
@@ -165,6 +169,12 @@ final class ClaimCommands {
     if (cursor == null) {
       choice.assertFair(chosen, limit);
     }
+  }
+
+  private static boolean holds(NextClaim.Backlog lane, ModelTask t) {
+    return lane.limit() == null
+        && t.intent.asked.tenant().equals(lane.tenant())
+        && lane.route().kind().equals(t.intent.asked.kind());
   }
 
   private void fetch(Caller caller, int limit, boolean newCursor) {

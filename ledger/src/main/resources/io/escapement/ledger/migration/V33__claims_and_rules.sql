@@ -76,7 +76,8 @@ create table escapement.stored_lane (
   channel text not null,
   since   timestamptz not null,
   turn    timestamptz not null,
-  served  int not null
+  served  int not null,
+  waits_since timestamptz -- for its tenant's limit
 ) with (autovacuum_vacuum_cost_delay = 0, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
 -- No index is unique, because a claim must not wait for another. A lane's duplicates are merged.
 create index stored_lane_turn on escapement.stored_lane (queue, kind, channel, turn);

@@ -146,11 +146,9 @@ begin
     -- applications' requests.
     perform set_config('lock_timeout', '100ms', true);
   end if;
-  if v_request is not null and c_most_tasks < cardinality(
-      tasks_of(coalesce(p_arguments ->> 'namespace', p_source), v_request, p_tenant)) then
-    raise exception 'event_id: concerns more than % tasks; call the function in SQL instead',
-      c_most_tasks using errcode = '22023';
-  end if;
+  perform raise_fault('event_id', format('concerns more than %s tasks; call the function in SQL instead', c_most_tasks))
+  where c_most_tasks < cardinality(case when v_request is not null
+    then tasks_of(coalesce(p_arguments ->> 'namespace', p_source), v_request, p_tenant) end);
   if p_type = 'escapement.cancel' then
     perform cancel_for(p_tenant, p_source, v_request, p_arguments ->> 'reason', false);
   elsif p_type = 'escapement.reschedule' then

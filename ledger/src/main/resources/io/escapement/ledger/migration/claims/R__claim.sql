@@ -71,6 +71,7 @@ declare
   c_most_refused constant int := 2000;
   c_read constant bigint := entries_read();
   c_wanted constant int := p_room.tasks;
+  c_waiters constant int := 8 * c_wanted; -- about what the caller takes while permits are kept
   f claim_filter := (p_queue, p_kinds, p_channels, p_external, null);
   c claim_cursor;
   v_limited boolean;
@@ -78,7 +79,7 @@ declare
   v_blocked due_lane[] := '{}'; -- by limits
   v_waiting due_lane[]; -- found by the search, and stored already
   v_routes due_lane[] := '{}'; -- with stored lanes
-  v_turns due_lane[];
+  v_waits limit_waiter[]; -- of stored lanes, by tenant
   v_full claim_refusal[]; -- by limits
   v_suspects claim_refusal[];
   v_refused bigint[];
@@ -123,7 +124,8 @@ begin
     r := match_stored_lanes(p_queue, v_lanes, c.first_turn);
     v_waiting := r.waiting;
     v_lanes := case when cardinality(r.new_lanes) > c_lanes
-      then keep_lanes(p_queue, r.new_lanes, c_lanes, '{}', v_limited, c.first_turn) else coalesce(r.new_lanes, '{}') end;
+      then keep_lanes(p_queue, r.new_lanes, c_lanes, '{}', v_limited, c.first_turn, null, c_waiters)
+      else coalesce(r.new_lanes, '{}') end;
   end if;
   v_search := clock_timestamp() - now() - v_search;
   v_lanes := v_lanes || c.lanes;
@@ -138,16 +140,17 @@ begin
   v_has_turns := v_routes <> '{}';
   for v_round in 1 .. c_most_rounds loop
     if v_has_turns and not v_more then
-      v_turns := next_turns(f, v_routes, v_lanes, v_waiting, p_room, v_limited, v_full, v_width,
+      r := next_turns(f, v_routes, v_lanes, v_waiting, p_room, v_limited, v_full, v_width,
         case when v_round = 1 then c_lanes else c_large end, c.first_turn);
-      v_has_turns := v_turns is not null;
-      v_lanes := v_lanes || v_turns;
+      v_has_turns := r.lanes is not null;
+      v_lanes := v_lanes || r.lanes;
+      v_waits := v_waits || r.waits;
       v_waiting := null;
     end if;
     exit when v_lanes = '{}' or v_round > 1 and not v_has_turns and not v_more;
 
     v_room := p_room.tasks;
-    r := share_claim(f, v_limited, v_has_turns and c_wanted >= c_large, v_width > 1, v_refused,
+    r := share_claim(f, v_limited, v_has_turns and c_wanted >= c_large, v_width > 1 and v_routes <> '{}', v_refused,
       case when v_last then 0 when v_isolates then 1 end, v_lanes, p_room);
     v_lanes := r.lanes;
     v_blocked := v_blocked || r.blocked;
@@ -158,11 +161,14 @@ begin
     while v_tasks <> '{}' loop
       v_suspects := null;
       for r in
-        select * from lease_tasks(p_owner, p_waiter, v_tasks, p_kinds, p_channels, f.pauses, v_max_lost, null, p_worker)
+        select * from lease_tasks(p_owner, p_waiter, v_tasks, p_kinds, p_channels, f.pauses, v_max_lost, null, p_worker, v_waits)
       loop
         leased := r.leased;
         refused := r.refused;
         return next;
+        if v_waits is not null and leased.task_id is not null then
+          v_waits := (select array_agg(w) from unnest(v_waits) w where w.name <> leased.tenant);
+        end if;
         continue when refused.task_id is null;
         p_room := room_after(p_room, -1, refused.tenant, refused.kind, refused.channel, p_external);
         v_more := v_more or v_limited; -- the task has not used its permits
@@ -202,7 +208,7 @@ begin
     v_routes := stored_routes(f, c.first_turn);
   end if;
   if c.lanes <> '{}' and (p_search or c.stored or cardinality(c.lanes) > c_lanes) then
-    c.lanes := keep_lanes(p_queue, c.lanes, c_lanes, v_routes, v_limited, c.first_turn);
+    c.lanes := keep_lanes(p_queue, c.lanes, c_lanes, v_routes, v_limited, c.first_turn, v_waits, c_waiters);
     v_routes := stored_routes(f, c.first_turn);
   end if;
   if p_search or c.stored or v_routes <> '{}' then

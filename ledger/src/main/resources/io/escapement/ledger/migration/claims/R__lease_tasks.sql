@@ -66,7 +66,7 @@ end $$;
 -- may get no row. A p_worker, or a caller without p_waiter, may keep its transaction open.
 create or replace function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[],
   p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost int, p_limit int,
-  p_worker boolean default false)
+  p_worker boolean default false, p_waits escapement.limit_waiter[] default null)
 returns table (leased escapement.task_lease, refused escapement.claim_refusal)
 language plpgsql set search_path = escapement, pg_temp
   -- its callers have the other settings; see docs/decisions/0010
@@ -96,7 +96,7 @@ begin
   if p_limit is not null or exists (select from dispatch_limit) then
     select * into p_tasks, v_allowed, v_taken_at, v_limited
     from acquire_permits(p_tasks, p_kinds, p_channels, p_pauses, p_max_lost, cut(p_waiter, 512), p_limit,
-      p_worker or p_waiter is null);
+      p_worker or p_waiter is null, p_waits);
     foreach refused in array coalesce(v_limited, '{}') loop
       return next;
     end loop;

@@ -19,13 +19,14 @@ begin
 end $$;
 
 -- Splits found lanes into new ones, oldest first, and stored ones whose turn has come. A stored lane
--- keeps its turn, and goes back to the task that was found.
+-- keeps its turn, and goes back to the task that was found. Its wait ends if wake_lanes() has missed it.
 create or replace function escapement.match_stored_lanes(p_queue text, p_found escapement.due_lane[],
   p_from timestamptz, out new_lanes escapement.due_lane[], out waiting escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 begin
   with matched as materialized (
-    select new_lane(l.tenant, l.kind, l.channel, l.since, s.turn) as lane, s.*
+    select new_lane(l.tenant, l.kind, l.channel, l.since, s.turn) as lane, s.*,
+           case when s.turn > now() + interval '1 second' then tenant_room_at(l.tenant) is null end as missed
     from (select tenant, kind, channel, min(since) as since from unnest(p_found) group by 1, 2, 3) l
       left join lateral (
         select s.ctid as row_id, s.turn, s.since > l.since as passed from stored_lane s
@@ -35,9 +36,9 @@ begin
         order by s.turn desc limit 1) s on true
   ),
   rewound as (
-    update stored_lane s set since = (m.lane).since
+    update stored_lane s set since = least(s.since, (m.lane).since), turn = case when m.missed then now() else s.turn end
     from matched m
-    where m.passed and s.ctid = (select ctid from stored_lane where ctid = m.row_id for update skip locked)
+    where (m.passed or m.missed) and s.ctid = (select ctid from stored_lane where ctid = m.row_id for update skip locked)
   )
   select array_agg(lane order by (lane).tenant <> '', (lane).since) filter (where row_id is null),
          array_agg(lane) filter (where turn <= clock_timestamp())
@@ -50,10 +51,11 @@ end $$;
 -- share its weight. p_routes are those of stored_routes(), and p_full the refusals of limits.
 --
 -- A lane of p_waiting with an earlier turn is locked, perhaps by an open transaction. It is returned too.
+-- "waits" says since when the tenants' lanes have waited for their limits.
 create or replace function escapement.next_turns(f escapement.claim_filter, p_routes escapement.due_lane[],
   p_lanes escapement.due_lane[], p_waiting escapement.due_lane[], p_room escapement.claim_room,
   p_limited boolean, p_full escapement.claim_refusal[], p_least int, p_most int, p_from timestamptz,
-  out lanes escapement.due_lane[])
+  out lanes escapement.due_lane[], out waits escapement.limit_waiter[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_limits constant claim_room := case when p_limited then room_of_limits(p_routes) end;
@@ -91,8 +93,9 @@ begin
   select array_agg(new_lane(tenant, kind, channel, since, turn, served)) || nullif(array(
            select w from unnest(p_waiting) w
            where (w.turn >= (select min(turn) from first)) is not true
-             and (w.kind, w.channel) in (select kind, channel from unnest(p_routes))), '{}')
-    into lanes
+             and (w.kind, w.channel) in (select kind, channel from unnest(p_routes))), '{}'),
+         array_agg((tenant, waits_since, null)::limit_waiter) filter (where waits_since is not null)
+    into lanes, waits
   from taken;
 end $$;
 
@@ -111,9 +114,11 @@ end $$;
 -- Returns the lanes that stay in a cursor, and stores the others. All stay if they are at most p_most
 -- and no lane of p_routes waits for its turn. Otherwise only new lanes and whole routes stay. Beside
 -- stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
--- as many tasks as its weight.
+-- as many tasks as its weight. The tenants of p_waits have got none, and go on waiting. Permits are kept
+-- for at most p_waiters lanes, so that a slow caller does not hold up all tenants.
 create or replace function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most int,
-  p_routes escapement.due_lane[], p_limited boolean, p_from timestamptz, out kept escapement.due_lane[])
+  p_routes escapement.due_lane[], p_limited boolean, p_from timestamptz, p_waits escapement.limit_waiter[],
+  p_waiters int, out kept escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   c_now constant timestamptz := clock_timestamp();
@@ -132,14 +137,16 @@ begin
   if v_stored is null then
     return;
   end if;
-  insert into stored_lane (queue, tenant, kind, channel, since, turn, served)
+  insert into stored_lane (queue, tenant, kind, channel, since, turn, served, waits_since)
   select p_queue, l.tenant, l.kind, l.channel, l.since,
          greatest(l.turn, p_from, t.room_at, case when l.turn is null or not t.keeps_turn then t.at end),
-         case when t.keeps_turn then l.served else 0 end
+         case when t.keeps_turn then l.served else 0 end,
+         case when row_number() over (order by waits_since) <= p_waiters then waits_since end
   from (select t.*, clock_timestamp() as at, case when p_limited then tenant_room_at(t.tenant) end as room_at,
                t.served < coalesce((select weight from budget where tenant = t.tenant order by era desc limit 1), 1)
                  as keeps_turn
         from (select l.tenant, array_agg(l) as lanes, sum(l.served) as served from unnest(v_stored) l
               group by l.tenant order by min(l.turn), min(l.since)) t) t,
-    unnest(t.lanes) l;
+    unnest(t.lanes) l,
+    coalesce((select min(since) from unnest(p_waits) where name = t.tenant), case when t.room_at is not null then t.at end) waits_since;
 end $$;

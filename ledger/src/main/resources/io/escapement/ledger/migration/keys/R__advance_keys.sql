@@ -200,10 +200,8 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   v_events record;
 begin
-  if (p_limit between 1 and 10000) is not true then
-    raise exception 'advance_keys: the limit is from 1 to 10000, not %', p_limit
-      using errcode = '22023';
-  end if;
+  perform raise_fault('advance_keys', concat('the limit is from 1 to 10000, not ', p_limit))
+  where (p_limit between 1 and 10000) is not true;
   v_events := take_key_events(p_limit);
   more := v_events.taken = p_limit and v_events.put_back < p_limit;
   due_at := case when v_events.put_back > 0 then now() end;

@@ -4,13 +4,17 @@
 
 -- How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
 -- the first to ask again, so the others could starve. One permit is therefore kept for each
--- dispatcher that has been refused for a second.
-create or replace function escapement.kept_permits(s escapement.limit_state, p_waiter text) returns int
-language plpgsql immutable set search_path = escapement, pg_temp as $$
+-- dispatcher that has been refused for a second. One is also kept for a tenant's stored lanes that have
+-- waited as long, until shortly after their turn. p_waits has the tenants whose lanes the caller has taken.
+drop function if exists escapement.kept_permits(escapement.limit_state, text);
+create or replace function escapement.kept_permits(s escapement.limit_state, p_waiter text,
+  p_waits escapement.limit_waiter[] default null) returns int
+language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return (select count(*) from unnest(s.waiters) w
-          where w.since < least(s.at - interval '1 second',
-            (select min(since) from unnest(s.waiters) where name = p_waiter)));
+  return (select (select count(*) from unnest(s.waiters) where since < before) + (s.scope = 'tenant' and exists (
+            select from stored_lane where tenant = s.name and turn > s.at - interval '1.25 seconds' and waits_since < before))::int
+          from least(s.at - interval '1 second', (select min(since) from unnest(s.waiters) where name = p_waiter),
+            (select min(since) from unnest(p_waits) where s.scope = 'tenant' and name = s.name)) before);
 end $$;
 
 -- The seconds after which a refused dispatcher should ask again, if p_kept permits are kept for
@@ -114,7 +118,8 @@ end $$;
 -- "allowed" from taken_at on.
 create or replace function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels text[],
   p_pauses escapement.scope_names, p_max_lost int, p_waiter text, p_limit int, p_stays_open boolean,
-  out others bigint[], out allowed bigint[], out taken_at timestamptz, out refused escapement.claim_refusal[])
+  p_waits escapement.limit_waiter[], out others bigint[], out allowed bigint[], out taken_at timestamptz,
+  out refused escapement.claim_refusal[])
 language plpgsql set search_path = escapement, pg_temp
   set enable_bitmapscan = off set jit = off
   set plan_cache_mode = force_generic_plan
@@ -155,7 +160,7 @@ begin
   end if;
   select array_agg(case when x.scope = 'tenant' then x.name end), array_agg(case when x.scope = 'kind' then x.name end),
          array_agg(case when x.scope = 'channel' then x.name end), array_agg(x),
-         array_agg(x.free - case when c_has_turn then 0 else kept_permits(x, c_waiter) end),
+         array_agg(x.free - case when c_has_turn then 0 else kept_permits(x, c_waiter, p_waits) end),
          array_agg(0), array_agg(false), array_agg(false), array_agg(null::double precision)
     into v_names.tenants, v_names.kinds, v_names.channels, v_states, v_room, v_taken, v_locked, v_suspect, v_retry
   from with_earlier_claims(v_states) x;
@@ -200,7 +205,7 @@ begin
         continue when v_locked[n];
         s := lock_limit(v_states[n]);
         v_locked[n] := s.id is not null;
-        v_room[n] := coalesce(s.free - case when c_has_turn then 0 else kept_permits(s, c_waiter) end, 0);
+        v_room[n] := coalesce(s.free - case when c_has_turn then 0 else kept_permits(s, c_waiter, p_waits) end, 0);
         v_states[n] := case when v_locked[n] then s else v_states[n] end;
         taken_at := greatest(taken_at, s.at);
         exit when v_room[n] <= 0;
@@ -213,7 +218,7 @@ begin
     foreach n in array r.limits loop
       continue when v_room[n] > 0;
       v_retry[n] := coalesce(v_retry[n], greatest(
-        limit_retry(v_states[n], kept_permits(v_states[n], c_waiter)),
+        limit_retry(v_states[n], kept_permits(v_states[n], c_waiter, p_waits)),
         case when cardinality(v_states[n].tasks) >= v_states[n].concurrency and (v_taken[n] > 0 or not exists (
                select from unnest(v_states[n].waiters) w
                where w.name = c_waiter and w.since < v_states[n].at - interval '1 second'))
