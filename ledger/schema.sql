@@ -3983,12 +3983,13 @@ function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 669534f44cf58de9b74f1492ae074037
+  body 1868be666599a47569e83a304f9ee15b
 comment Returns each lane once, with its number of tasks; null if it has no room. A lane's weight is that of
 its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
 its kind or channel if that is less. The shares lie side by side, and are rounded at one random
 offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
-With p_singly, each lane gets one task, and the order is drawn by the shares.
+The order is random, because a tenant's limit goes to its first lanes. With p_singly, each lane gets one
+task, and the order is drawn by the shares.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
@@ -4707,7 +4708,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 5ad04c29d122805cbf2a581225458ec6
+  body 800a0926b8c9093fa89a0257e667d2a4
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -5285,11 +5286,11 @@ function escapement.kept_permits(s escapement.limit_state, p_waiter text, p_wait
   returns integer
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 5faf6e4647e9a93aadca1ac499580801
+  body 0c496469fa622ddc468149d31e25692e
 comment How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
 the first to ask again, so the others could starve. One permit is therefore kept for each
 dispatcher that has been refused for a second. One is also kept for a tenant's stored lanes that have
-waited as long, until shortly after their turn. p_waits has the tenants whose lanes the caller has taken.
+waited as long and could use it, until shortly after their turn. p_waits is that of next_turns().
 
 function escapement.key_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
@@ -5705,9 +5706,10 @@ function escapement.match_stored_lanes(p_queue text, p_found escapement.due_lane
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body f5893a9787301984d09474ba2e69ca15
+  body be0b7455a89ef3989874b9677c6ada10
 comment Splits found lanes into new ones, oldest first, and stored ones whose turn has come. A stored lane
-keeps its turn, and goes back to the task that was found. Its wait ends if wake_lanes() has missed it.
+keeps its turn, and goes back to the task that was found. If the end of a task has not woken its
+tenant's lanes, because they were locked, that happens now.
 
 function escapement.matching_entries(p_entries escapement.list_entry[], f escapement.task_filter, p_limit integer)
   returns escapement.list_entry[]
@@ -7590,7 +7592,7 @@ function escapement.wake_lanes(p_tenants text[], p_ended boolean)
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8515ba774c7c53f090b3c87bb60105b7
+  body 12f7f4b03b3b1b25657f98f6601c85b9
 comment Ends the wait of some tenants' stored lanes, because their limits may have room. The end of a task
 matters only to a concurrency limit. It waits for no lock.
 

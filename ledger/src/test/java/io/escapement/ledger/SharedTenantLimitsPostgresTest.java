@@ -3,10 +3,15 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each tenant may run one task, and the service of the kind "a" runs those of all tenants. */
 class SharedTenantLimitsPostgresTest {
@@ -88,6 +93,52 @@ class SharedTenantLimitsPostgresTest {
               fetch("a1", "a", MANY);
               return sql.number("select count(*) from in_flight") == MANY;
             });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, MANY})
+  void theKindsOfOneServiceShareEachTenantsLimit(int tenants) {
+    fill(tenants);
+    sql.run(
+        """
+        select submit('/more', k || n, 't' || n %% %d, k, 'x')
+        from unnest('{a,b}'::text[]) k, generate_series(1, 200) n"""
+            .formatted(tenants));
+    finishAll();
+    List<String> kinds = new ArrayList<>();
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(
+            () -> {
+              kinds.addAll(
+                  sql.run(
+                      "select kind from worker_fetch('w', 'default', 100), worker_finish(token)"));
+              return kinds.size() >= 200;
+            });
+    assertThat(Collections.frequency(kinds.subList(0, 200), "b")).isBetween(60, 140);
+  }
+
+  @Test
+  void noPermitIsKeptForALaneThatTheLimitOfItsKindBlocks() {
+    fill(MANY);
+    waitLongFor("b", MANY);
+    sql.run(
+        """
+        select set_dispatch_limit('kind', 'b', p_rate => 1, p_per => '1 day');
+        update limit_use set tokens = 0 where tokens is not null""");
+    finishAll();
+    other.run("begin; select from stored_lane where kind = 'b' for update");
+    assertThat(fetch("a1", "a", MANY)).hasSize(MANY);
+  }
+
+  @Test
+  void aSearchAtRepeatableReadEndsTheWaitOfAnotherServiceToo() {
+    fill(MANY);
+    waitLongFor("b", MANY);
+    sql.run("update stored_lane set turn = now() + interval '1 day'");
+    finishAll();
+    sql.run("set default_transaction_isolation = 'repeatable read'");
+    await().until(() -> !fetch("a1", "a", MANY).isEmpty());
   }
 
   private void fill(int tenants) {

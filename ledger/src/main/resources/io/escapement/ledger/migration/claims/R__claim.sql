@@ -71,7 +71,7 @@ declare
   c_most_refused constant int := 2000;
   c_read constant bigint := entries_read();
   c_wanted constant int := p_room.tasks;
-  c_waiters constant int := 8 * c_wanted; -- about what the caller takes while permits are kept
+  c_waiters constant int := 4 * c_wanted; -- about what the caller takes while permits are kept
   f claim_filter := (p_queue, p_kinds, p_channels, p_external, null);
   c claim_cursor;
   v_limited boolean;

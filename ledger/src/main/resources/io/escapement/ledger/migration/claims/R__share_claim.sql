@@ -86,7 +86,8 @@ return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000)::bigi
 -- its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
 -- its kind or channel if that is less. The shares lie side by side, and are rounded at one random
 -- offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
--- With p_singly, each lane gets one task, and the order is drawn by the shares.
+-- The order is random, because a tenant's limit goes to its first lanes. With p_singly, each lane gets one
+-- task, and the order is drawn by the shares.
 create or replace function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room,
   p_limits escapement.claim_room, p_external text[], p_routes boolean, p_singly boolean,
   out lanes escapement.due_lane[], out counts int[])
@@ -115,9 +116,11 @@ begin
   )
   select array_agg(lane), array_agg(case when p_singly then sign(share)
            else floor(c_offset + until) - floor(c_offset + until - share) end) into lanes, counts
-  from (select *, sum(share) over (
-          order by (lane).tenant = '', case when p_singly then -ln(1 - random()) / nullif(share, 0) end,
-            (lane).channel, (lane).kind, random() rows unbounded preceding) as until from shared) l;
+  from (select * from (
+          select *, sum(share) over (
+            order by (lane).tenant = '', case when p_singly then -ln(1 - random()) / nullif(share, 0) end,
+              (lane).channel, (lane).kind, random() rows unbounded preceding) as until from shared) l
+        order by (lane).tenant = '', case when p_singly then until else random() end) l;
 end $$;
 
 -- Whether a read need not pass over a due task. It passes over those that lease_tasks() would refuse,

@@ -19,14 +19,16 @@ begin
 end $$;
 
 -- Splits found lanes into new ones, oldest first, and stored ones whose turn has come. A stored lane
--- keeps its turn, and goes back to the task that was found. Its wait ends if wake_lanes() has missed it.
+-- keeps its turn, and goes back to the task that was found. If the end of a task has not woken its
+-- tenant's lanes, because they were locked, that happens now.
 create or replace function escapement.match_stored_lanes(p_queue text, p_found escapement.due_lane[],
   p_from timestamptz, out new_lanes escapement.due_lane[], out waiting escapement.due_lane[])
 language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_missed text[];
 begin
   with matched as materialized (
-    select new_lane(l.tenant, l.kind, l.channel, l.since, s.turn) as lane, s.*,
-           case when s.turn > now() + interval '1 second' then tenant_room_at(l.tenant) is null end as missed
+    select new_lane(l.tenant, l.kind, l.channel, l.since, s.turn) as lane, s.*
     from (select tenant, kind, channel, min(since) as since from unnest(p_found) group by 1, 2, 3) l
       left join lateral (
         select s.ctid as row_id, s.turn, s.since > l.since as passed from stored_lane s
@@ -36,14 +38,18 @@ begin
         order by s.turn desc limit 1) s on true
   ),
   rewound as (
-    update stored_lane s set since = least(s.since, (m.lane).since), turn = case when m.missed then now() else s.turn end
+    update stored_lane s set since = (m.lane).since
     from matched m
-    where (m.passed or m.missed) and s.ctid = (select ctid from stored_lane where ctid = m.row_id for update skip locked)
+    where m.passed and s.ctid = (select ctid from stored_lane where ctid = m.row_id for update skip locked)
   )
   select array_agg(lane order by (lane).tenant <> '', (lane).since) filter (where row_id is null),
-         array_agg(lane) filter (where turn <= clock_timestamp())
-    into new_lanes, waiting
+         array_agg(lane) filter (where turn <= clock_timestamp()),
+         array_agg((lane).tenant) filter (where turn > now() + interval '1 second' and tenant_room_at((lane).tenant) is null)
+    into new_lanes, waiting, v_missed
   from matched;
+  if v_missed is not null then
+    perform wake_lanes(v_missed, false);
+  end if;
 end $$;
 
 -- Takes the stored lanes whose turn has come, about as many as can be served, from p_least to p_most.

@@ -6,6 +6,6 @@ begin
   update stored_lane set turn = clock_timestamp() where ctid = any(array(
     select s.ctid from unnest(p_tenants) t(name) cross join lateral (
       select ctid from stored_lane where tenant = t.name and turn > now() order by turn for update skip locked) s
-    where current_setting('transaction_isolation') = 'read committed'
-      and (not p_ended or (select concurrency from dispatch_limit where scope = 'tenant' and name = t.name) > 0)));
+    where not p_ended or current_setting('transaction_isolation') = 'read committed'
+      and (select concurrency from dispatch_limit where scope = 'tenant' and name = t.name) > 0));
 end $$;

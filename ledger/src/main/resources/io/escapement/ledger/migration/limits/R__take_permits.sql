@@ -5,16 +5,28 @@
 -- How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
 -- the first to ask again, so the others could starve. One permit is therefore kept for each
 -- dispatcher that has been refused for a second. One is also kept for a tenant's stored lanes that have
--- waited as long, until shortly after their turn. p_waits has the tenants whose lanes the caller has taken.
+-- waited as long and could use it, until shortly after their turn. p_waits is that of next_turns().
 drop function if exists escapement.kept_permits(escapement.limit_state, text);
 create or replace function escapement.kept_permits(s escapement.limit_state, p_waiter text,
   p_waits escapement.limit_waiter[] default null) returns int
 language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_before timestamptz;
+  v_kept int;
+  l stored_lane;
 begin
-  return (select (select count(*) from unnest(s.waiters) where since < before) + (s.scope = 'tenant' and exists (
-            select from stored_lane where tenant = s.name and turn > s.at - interval '1.25 seconds' and waits_since < before))::int
-          from least(s.at - interval '1 second', (select min(since) from unnest(s.waiters) where name = p_waiter),
-            (select min(since) from unnest(p_waits) where s.scope = 'tenant' and name = s.name)) before);
+  select before, (select count(*) from unnest(s.waiters) where since < before) into v_before, v_kept
+  from least(s.at - interval '1 second', (select min(since) from unnest(s.waiters) where name = p_waiter),
+    (select min(since) from unnest(p_waits) where s.scope = 'tenant' and name = s.name)) before;
+  for l in
+    select * from stored_lane
+    where s.scope = 'tenant' and tenant = s.name and turn > s.at - interval '1.25 seconds' and waits_since < v_before
+  loop
+    continue when exists (select from (values ('kind', l.kind), ('channel', l.channel)) n(scope, name)
+                          where (select free from limit_state where scope = n.scope and name = n.name) <= 0);
+    return v_kept + 1;
+  end loop;
+  return v_kept;
 end $$;
 
 -- The seconds after which a refused dispatcher should ask again, if p_kept permits are kept for
