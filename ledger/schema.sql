@@ -3023,7 +3023,7 @@ function escapement.acquire_permits(p_tasks bigint[], p_kinds text[], p_channels
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 935e3175e81a879f4dd237d52deb79e2
+  body 5a829d69faf583ce12662dacda47deda
 comment Takes permits for the tasks of a claim, in order, for at most p_limit tasks. A task gets a permit
 from all its limits or from none. A task and its limits are locked only if all the limits seem to
 have room. So asking a full limit again locks and writes nothing.

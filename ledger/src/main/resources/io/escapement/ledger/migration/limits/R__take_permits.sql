@@ -193,7 +193,7 @@ begin
     select t.*, o.obstacle,
            array_remove(array[array_position(v_names.tenants, t.tenant), array_position(v_names.kinds, t.kind),
              array_position(v_names.channels, t.channel)], null) as limits
-    from unnest(c_tasks) t join kind k on k.name = t.kind join channel c on c.name = t.channel,
+    from unnest(c_tasks) t join kind k on k.name = t.kind, lateral (select * from channel where name = t.channel offset 0) c,
       task_obstacle(t, k, c, p_kinds, p_channels, p_pauses, p_max_lost, now()) o
     order by array_position(p_tasks, t.id)
   loop
