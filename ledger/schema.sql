@@ -3988,8 +3988,8 @@ comment Returns each lane once, with its number of tasks; null if it has no room
 its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
 its kind or channel if that is less. The shares lie side by side, and are rounded at one random
 offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
-The order is random, because a tenant's limit goes to its first lanes. With p_singly, each lane gets one
-task, and the order is drawn by the shares.
+The lanes are returned in random order, because the first ones get the permits of their tenant's limit.
+With p_singly, each lane gets one task, and lanes with larger shares are more likely to come first.
 
 function escapement.drop_missed(s escapement.schedule, p_now timestamp with time zone, OUT dropped integer, OUT busy boolean, OUT due timestamp with time zone, OUT number bigint)
   returns record
@@ -5279,8 +5279,8 @@ function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_mo
 comment Returns the lanes that stay in a cursor, and stores the others. All stay if they are at most p_most
 and no lane of p_routes waits for its turn. Otherwise only new lanes and whole routes stay. Beside
 stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
-as many tasks as its weight. The tenants of p_waits have got none, and go on waiting. Permits are kept
-for at most p_waiters lanes, so that a slow caller does not hold up all tenants.
+as many tasks as its weight. p_waits says since when tenants have waited for their limits. Permits are
+kept for at most p_waiters lanes, so that a slow caller does not hold up all tenants.
 
 function escapement.kept_permits(s escapement.limit_state, p_waiter text, p_waits escapement.limit_waiter[] DEFAULT NULL::escapement.limit_waiter[])
   returns integer
@@ -5289,8 +5289,8 @@ function escapement.kept_permits(s escapement.limit_state, p_waiter text, p_wait
   body 0c496469fa622ddc468149d31e25692e
 comment How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
 the first to ask again, so the others could starve. One permit is therefore kept for each
-dispatcher that has been refused for a second. One is also kept for a tenant's stored lanes that have
-waited as long and could use it, until shortly after their turn. p_waits is that of next_turns().
+dispatcher that has been refused for a second. A tenant's limit also keeps one for a stored lane that has
+waited for a second, unless another limit blocks it. p_waits says since when the caller's own lanes wait.
 
 function escapement.key_figures()
   returns TABLE(metric text, help text, labels text[], value double precision)

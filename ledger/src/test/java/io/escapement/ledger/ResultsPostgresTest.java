@@ -136,6 +136,18 @@ class ResultsPostgresTest {
   }
 
   @Test
+  void anUndecidedRequestOfAnotherKindDoesNotEndAWait() {
+    sql.run("select define_kind('other'), enqueue('/test', 'a', 'other', '{}', 'acme')");
+    String pid = other.run("select pg_backend_pid()").getFirst();
+    CompletableFuture<List<String>> waiting =
+        CompletableFuture.supplyAsync(() -> other.run(result(FOREVER)), Thread::startVirtualThread);
+    String event = "select wait_event from pg_stat_activity where pid = " + pid;
+    await().until(() -> waiting.isDone() || sql.run(event).contains("PgSleep"));
+    sql.run(SUBMIT + ";" + MARK.formatted("'42'"));
+    assertThat(waiting.join()).containsExactly("DONE 42");
+  }
+
+  @Test
   void aWaitThatIsOverAnswersWithWhatThereIs() {
     assertThat(sql.run(result("'20 ms'"))).isEmpty();
     sql.run(SUBMIT);

@@ -37,7 +37,7 @@ class SharedTenantLimitsPostgresTest {
     fill(MANY);
     waitLongFor("b", MANY);
     finishAll();
-    // Locked lanes are not woken, so the time for which permits are kept does not begin.
+    // The lock keeps these lanes asleep, so their kept permits can't expire during the test.
     other.run("begin; select from stored_lane where kind = 'b' for update");
     assertThat(fetch("a1", "a", MANY)).isEmpty();
     other.run("commit");
@@ -118,14 +118,15 @@ class SharedTenantLimitsPostgresTest {
     assertThat(Collections.frequency(kinds.subList(0, 200), "b")).isBetween(60, 140);
   }
 
-  @Test
-  void noPermitIsKeptForALaneThatTheLimitOfItsKindBlocks() {
+  @ParameterizedTest
+  @ValueSource(strings = {"'kind', 'b'", "'channel', 'fax'"})
+  void noPermitIsKeptForALaneThatAnotherLimitBlocks(String limit) {
     fill(MANY);
     waitLongFor("b", MANY);
-    sql.run(
-        """
-        select set_dispatch_limit('kind', 'b', p_rate => 1, p_per => '1 day');
-        update limit_use set tokens = 0 where tokens is not null""");
+    sql.run("select define_channel('fax', 'OPAQUE', '1 s')");
+    sql.run("update stored_lane set channel = 'fax' where kind = 'b'");
+    sql.run("select set_dispatch_limit(" + limit + ", p_rate => 1, p_per => '1 day')");
+    sql.run("update limit_use set tokens = 0 where tokens is not null");
     finishAll();
     other.run("begin; select from stored_lane where kind = 'b' for update");
     assertThat(fetch("a1", "a", MANY)).hasSize(MANY);

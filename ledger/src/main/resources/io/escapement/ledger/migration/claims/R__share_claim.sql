@@ -86,8 +86,8 @@ return greatest(0, date_part('epoch', p_at - clock_timestamp()) * 1000000)::bigi
 -- its tenant, divided by the tenant's lanes. Its share is that of the whole room, or of the room for
 -- its kind or channel if that is less. The shares lie side by side, and are rounded at one random
 -- offset, so they hold on average for any room. Whole routes come last, and count only with p_routes.
--- The order is random, because a tenant's limit goes to its first lanes. With p_singly, each lane gets one
--- task, and the order is drawn by the shares.
+-- The lanes are returned in random order, because the first ones get the permits of their tenant's limit.
+-- With p_singly, each lane gets one task, and lanes with larger shares are more likely to come first.
 create or replace function escapement.draw_shares(p_lanes escapement.due_lane[], p_room escapement.claim_room,
   p_limits escapement.claim_room, p_external text[], p_routes boolean, p_singly boolean,
   out lanes escapement.due_lane[], out counts int[])

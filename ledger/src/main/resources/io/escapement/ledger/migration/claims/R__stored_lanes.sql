@@ -120,8 +120,8 @@ end $$;
 -- Returns the lanes that stay in a cursor, and stores the others. All stay if they are at most p_most
 -- and no lane of p_routes waits for its turn. Otherwise only new lanes and whole routes stay. Beside
 -- stored lanes, those that wait for a limit are stored too. A tenant keeps its turn until it has got
--- as many tasks as its weight. The tenants of p_waits have got none, and go on waiting. Permits are kept
--- for at most p_waiters lanes, so that a slow caller does not hold up all tenants.
+-- as many tasks as its weight. p_waits says since when tenants have waited for their limits. Permits are
+-- kept for at most p_waiters lanes, so that a slow caller does not hold up all tenants.
 create or replace function escapement.keep_lanes(p_queue text, p_lanes escapement.due_lane[], p_most int,
   p_routes escapement.due_lane[], p_limited boolean, p_from timestamptz, p_waits escapement.limit_waiter[],
   p_waiters int, out kept escapement.due_lane[])

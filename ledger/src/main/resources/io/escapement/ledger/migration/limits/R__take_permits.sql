@@ -4,8 +4,8 @@
 
 -- How many permits are kept for other dispatchers. A dispatcher whose task has just ended is always
 -- the first to ask again, so the others could starve. One permit is therefore kept for each
--- dispatcher that has been refused for a second. One is also kept for a tenant's stored lanes that have
--- waited as long and could use it, until shortly after their turn. p_waits is that of next_turns().
+-- dispatcher that has been refused for a second. A tenant's limit also keeps one for a stored lane that has
+-- waited for a second, unless another limit blocks it. p_waits says since when the caller's own lanes wait.
 drop function if exists escapement.kept_permits(escapement.limit_state, text);
 create or replace function escapement.kept_permits(s escapement.limit_state, p_waiter text,
   p_waits escapement.limit_waiter[] default null) returns int
