@@ -295,7 +295,8 @@ type escapement.verdict as (
   rivals escapement.rival[],
   survivors escapement.rival[],
   record_due timestamp with time zone,
-  record_key bigint
+  record_key bigint,
+  record_topic text
 )
 
 type escapement.waiting_task as (
@@ -449,7 +450,7 @@ table escapement.deferred (
   event_id text not null
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000)
 constraint deferred_pkey PRIMARY KEY (task_id)
-CREATE INDEX deferred_due ON escapement.deferred USING btree (topic_id, partition, due_at)
+CREATE INDEX deferred_order ON escapement.deferred USING btree (topic_id, partition, due_at, ((task_id + 0)))
 CREATE UNIQUE INDEX deferred_pkey ON escapement.deferred USING btree (task_id)
 
 table escapement.dispatch_limit (
@@ -540,6 +541,15 @@ CREATE INDEX enqueued_unkeyed_by_size ON escapement.enqueued USING btree (tenant
 CREATE INDEX enqueued_waiting ON escapement.enqueued USING btree (tenant, id) WHERE waiting
 CREATE INDEX enqueued_waiting_identity ON escapement.enqueued USING btree (event_id, source, COALESCE(subject, ''::text), id) WHERE waiting
 CREATE UNIQUE INDEX enqueued_pkey ON escapement.enqueued USING btree (xact, id)
+
+table escapement.failed_record (
+  task_id bigint not null,
+  topic text not null,
+  failed_at timestamp with time zone not null default now()
+)
+constraint failed_record_pkey PRIMARY KEY (task_id)
+CREATE UNIQUE INDEX failed_record_pkey ON escapement.failed_record USING btree (task_id)
+comment The failed records that nobody has retried, replaced or cancelled. Retention keeps their tasks.
 
 table escapement.ingest_position (
   topic_id uuid not null,
@@ -689,6 +699,22 @@ constraint kind_grant_pkey PRIMARY KEY (login, pattern)
 CREATE INDEX kind_grant_reduced ON escapement.kind_grant USING btree (login) WHERE (NOT (may_enqueue AND may_claim))
 CREATE UNIQUE INDEX kind_grant_pkey ON escapement.kind_grant USING btree (login, pattern)
 
+table escapement.latest_record (
+  key_hash uuid not null,
+  topic_id uuid not null,
+  partition integer not null,
+  "offset" bigint not null,
+  source text not null,
+  event_id text not null,
+  issued bigint not null,
+  replaced bigint,
+  seen_at timestamp with time zone not null default clock_timestamp()
+) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=5000)
+constraint latest_record_pkey PRIMARY KEY (key_hash, topic_id, partition)
+CREATE INDEX latest_record_age ON escapement.latest_record USING btree (source, seen_at)
+CREATE UNIQUE INDEX latest_record_pkey ON escapement.latest_record USING btree (key_hash, topic_id, partition)
+comment The last record of each id in each partition, while an earlier one of that id may still be undecided.
+
 table escapement.ledger (
   one boolean not null default true,
   id uuid not null default gen_random_uuid(),
@@ -833,6 +859,17 @@ table escapement.process (
 constraint process_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX process_pkey ON escapement.process USING btree (id)
 
+table escapement.record_source (
+  source text not null,
+  read_until timestamp with time zone,
+  behind integer,
+  retargeted text,
+  retargeted_at timestamp with time zone
+) with (fillfactor=10)
+constraint record_source_pkey PRIMARY KEY (source)
+CREATE UNIQUE INDEX record_source_pkey ON escapement.record_source USING btree (source)
+comment The topics of delayed records. Ingest has read all that they received before read_until.
+
 table escapement.refusal (
   enqueued boolean not null,
   kind text not null,
@@ -846,6 +883,20 @@ table escapement.refusal (
 constraint refusal_pkey PRIMARY KEY (enqueued, kind, id)
 CREATE INDEX refusal_identity ON escapement.refusal USING btree (event_id, source)
 CREATE UNIQUE INDEX refusal_pkey ON escapement.refusal USING btree (enqueued, kind, id)
+
+table escapement.refused_topic (
+  id uuid not null,
+  kind text not null,
+  topic text not null,
+  problem text not null,
+  refused_at timestamp with time zone not null,
+  probe_at timestamp with time zone not null,
+  opened_at timestamp with time zone,
+  relapses integer not null default 0
+)
+constraint refused_topic_pkey PRIMARY KEY (id)
+CREATE UNIQUE INDEX refused_topic_pkey ON escapement.refused_topic USING btree (id)
+comment The target topics that Kafka does not let a channel write.
 
 table escapement.relayed (
   one boolean not null default true,
@@ -1039,9 +1090,11 @@ table escapement.task (
   key_hash uuid,
   schedule text[],
   record_due timestamp with time zone,
-  record_key bigint
+  record_key bigint,
+  record_topic text
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint task_pkey PRIMARY KEY (id)
+CREATE INDEX task_cancellable_record ON escapement.task USING btree (record_due) WHERE ((key_hash IS NOT NULL) AND (record_due IS NOT NULL) AND (state = 'SCHEDULED'::escapement.task_state))
 CREATE INDEX task_expiring ON escapement.task USING btree (queue, expires_at) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL) AND (expires_at IS NOT NULL))
 CREATE INDEX task_lane ON escapement.task USING btree (queue, tenant, kind, channel, due_at, slot) WHERE ((state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND (due_at IS NOT NULL))
 CREATE INDEX task_leased ON escapement.task USING btree (queue, lease_until) WHERE (state = 'CLAIMED'::escapement.task_state)
@@ -1100,6 +1153,15 @@ table escapement.timer_total (
 ) with (autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=1000, fillfactor=50)
 constraint timer_total_pkey PRIMARY KEY (queue, kind, channel, state)
 CREATE UNIQUE INDEX timer_total_pkey ON escapement.timer_total USING btree (queue, kind, channel, state)
+
+table escapement.topic_grant (
+  login name not null,
+  kind text not null,
+  topics text[] not null
+)
+constraint topic_grant_pkey PRIMARY KEY (login, kind)
+CREATE UNIQUE INDEX topic_grant_pkey ON escapement.topic_grant USING btree (login, kind)
+comment The logins that may publish only to some topics of a Kafka channel.
 
 table escapement.worker_cursor (
   workers uuid not null,
@@ -1315,7 +1377,7 @@ view escapement.blocked_keys (
   due_at timestamp with time zone,
   since timestamp with time zone
 ) as
- SELECT tenant,
+( SELECT tenant,
     subject AS key,
     kind,
     channel,
@@ -1332,13 +1394,27 @@ view escapement.blocked_keys (
            FROM intent
           WHERE (id = intent_id)
          OFFSET 0) i)
-  WHERE ((next_due_at IS NOT NULL) AND (GREATEST(head_since, next_due_at) <= now()));
+  WHERE ((next_due_at IS NOT NULL) AND (GREATEST(head_since, next_due_at) <= now()))
+  ORDER BY GREATEST(head_since, next_due_at))
+UNION ALL
+( SELECT tenant,
+    key,
+    kind,
+    channel,
+    task,
+    namespace,
+    event_id,
+    reason,
+    due_at,
+    since
+   FROM blocked_record_keys
+  ORDER BY since);
 grant select to escapement_operator
 grant select to escapement_reader
 comment The keys whose second task would be due, each with its head. The cost does not depend on how many
 tasks wait.
 comment tenant: the tenant of the key
-comment key: the subject of its requests
+comment key: the subject of its requests, or the target key of its records
 comment kind: the kind of its first task
 comment channel: the channel of its first task
 comment task: its first task, which the others wait for
@@ -1347,6 +1423,124 @@ comment event_id: the id of that task's request
 comment reason: RUNNING, DUE, DELAYED, RETRYING, SNOOZED, DEFERRED, PAUSED, PARKED or QUARANTINED
 comment due_at: when that task is due, if it waits for a time
 comment since: since when it holds up the next task
+
+view escapement.blocked_record_keys (
+  tenant text,
+  key text,
+  kind text,
+  channel text,
+  task bigint,
+  namespace text,
+  event_id text,
+  reason text,
+  due_at timestamp with time zone,
+  since timestamp with time zone
+) as
+ SELECT tenant,
+    (internal_record_target(content_type, value))[2] AS key,
+    kind,
+    channel,
+    id AS task,
+    namespace,
+    event_id,
+        CASE
+            WHEN (state = 'CLAIMED'::task_state) THEN 'RUNNING'::text
+            WHEN (due_at IS NULL) THEN 'DEFERRED'::text
+            WHEN (due_at <= now()) THEN 'DUE'::text
+            ELSE 'RETRYING'::text
+        END AS reason,
+        CASE
+            WHEN (state <> 'CLAIMED'::task_state) THEN due_at
+            ELSE NULL::timestamp with time zone
+        END AS due_at,
+    record_due AS since
+   FROM (((( SELECT record_key
+           FROM (kind k
+             CROSS JOIN LATERAL ( SELECT record_key
+                   FROM task
+                  WHERE ((((state <= 'UNKNOWN'::task_state) AND (attempt > 0)) OR (state = 'QUARANTINED'::task_state)) AND (bytes >= 0) AND (kind = name) AND (state = 'SCHEDULED'::task_state))
+                  ORDER BY due_at
+                 LIMIT 1000) t)
+          WHERE ((key_mode IS NOT NULL) AND (topics IS NOT NULL))
+        UNION
+        ( SELECT ( SELECT record_key
+                   FROM task
+                  WHERE (id = task_id)) AS record_key
+           FROM (refused_topic f
+             CROSS JOIN LATERAL ( SELECT task_id
+                   FROM deferred
+                  WHERE ((topic_id = id) AND (partition = '-1'::integer))
+                  ORDER BY due_at
+                 LIMIT 1000) d)
+         LIMIT 10000)) w
+     CROSS JOIN LATERAL ( SELECT id,
+            intent_id,
+            tenant,
+            kind,
+            channel,
+            queue,
+            slot,
+            bytes,
+            state,
+            due_at,
+            attempt,
+            tries_left,
+            max_attempts,
+            action,
+            claimed_at,
+            lease_owner,
+            lease_until,
+            uncertain,
+            first_sent_at,
+            cancel_requested,
+            expires_at,
+            key_hash,
+            schedule,
+            record_due,
+            record_key,
+            record_topic
+           FROM task
+          WHERE ((record_key = record_key) AND (state <= 'CLAIMED'::task_state) AND ((state <> 'UNKNOWN'::task_state) OR (due_at IS NOT NULL)))
+          ORDER BY record_due, id
+         LIMIT 1) h)
+     CROSS JOIN LATERAL ( SELECT record_due
+           FROM task
+          WHERE ((record_key = record_key) AND (state <= 'CLAIMED'::task_state) AND (ROW(record_due, id) > ROW(record_due, id)))
+          ORDER BY record_due, id
+         LIMIT 1) n)
+     CROSS JOIN LATERAL ( SELECT id,
+            namespace,
+            event_id,
+            tenant,
+            kind,
+            subject,
+            slot,
+            first_task,
+            task_count,
+            content_type,
+            value,
+            issued_at,
+            last_issued_at,
+            accepted_at,
+            traceparent,
+            baggage,
+            retried,
+            retry_key
+           FROM intent
+          WHERE (id = intent_id)
+         OFFSET 0) i)
+  WHERE (record_due <= now());
+comment The rows of blocked_keys for the target keys of records. It examines the first 1,000 records that
+each channel has put off, and the first 1,000 of each refused topic.
+comment tenant: the tenant; null: the whole ledger
+comment kind: the kind of task
+comment channel: the channel that runs the task; "local": a handler
+comment task: the task's id
+comment namespace: the request's source
+comment event_id: the request's id
+comment reason: what the operator gave as a reason
+comment due_at: the due time; null: the task waits for an operator, or has ended
+comment since: the start time
 
 view escapement.budgets (
   tenant text,
@@ -1647,6 +1841,7 @@ view escapement.key_heads (
             schedule,
             record_due,
             record_key,
+            record_topic,
             internal_state(*) AS name,
             internal_status(*) AS status
            FROM task t_1
@@ -2044,7 +2239,8 @@ view escapement.outstanding (
   key_hash uuid,
   schedule text[],
   record_due timestamp with time zone,
-  record_key bigint
+  record_key bigint,
+  record_topic text
 ) as
  SELECT id,
     intent_id,
@@ -2070,7 +2266,8 @@ view escapement.outstanding (
     key_hash,
     schedule,
     record_due,
-    record_key
+    record_key,
+    record_topic
    FROM task
   WHERE (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state]))
 UNION ALL
@@ -2098,7 +2295,8 @@ UNION ALL
     key_hash,
     schedule,
     record_due,
-    record_key
+    record_key,
+    record_topic
    FROM task
   WHERE (state = 'CLAIMED'::task_state)
 UNION ALL
@@ -2126,7 +2324,8 @@ UNION ALL
     key_hash,
     schedule,
     record_due,
-    record_key
+    record_key,
+    record_topic
    FROM task
   WHERE (state = 'QUARANTINED'::task_state);
 comment The tasks that have not ended. Each part has the predicate of a partial index, so that ended tasks
@@ -2726,14 +2925,18 @@ view escapement.settings (
   ledger_id uuid,
   replay_window_millis bigint,
   max_payload_bytes integer,
-  publishes boolean
+  publishes boolean,
+  has_decided boolean
 ) as
  SELECT id AS ledger_id,
     ((EXTRACT(epoch FROM replay_window) * (1000)::numeric))::bigint AS replay_window_millis,
     max_payload_bytes,
     (EXISTS ( SELECT
            FROM kind
-          WHERE ((key_mode IS NOT NULL) AND (topics IS NOT NULL)))) AS publishes
+          WHERE ((key_mode IS NOT NULL) AND (topics IS NOT NULL)))) AS publishes,
+    (( SELECT is_called
+           FROM task_id) OR (EXISTS ( SELECT
+           FROM ingest_position))) AS has_decided
    FROM ledger;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -2745,6 +2948,7 @@ comment ledger_id: a part of each idempotency key
 comment replay_window_millis: how long a repeated request is recognised
 comment max_payload_bytes: the limit for one payload
 comment publishes: whether a Kafka channel is defined
+comment has_decided: whether a request or a command was ever decided
 
 view escapement.task_counts (
   state escapement.task_state,
@@ -2788,7 +2992,9 @@ view escapement.task_summaries (
   outcome text,
   detail text,
   copy_id text,
-  has_followers boolean
+  has_followers boolean,
+  topic text,
+  target_key text
 ) as
  SELECT id AS task,
     namespace,
@@ -2830,7 +3036,15 @@ view escapement.task_summaries (
           WHERE ((id = id) AND (state = 'FAILED'::task_state))) AS copy_id,
     ((key_hash IS NOT NULL) AND (state < 'DONE'::task_state) AND (( SELECT next_due_at
            FROM keyed_task k
-          WHERE (task_id = id)) IS NOT NULL)) AS has_followers
+          WHERE (task_id = id)) IS NOT NULL)) AS has_followers,
+        CASE
+            WHEN (record_due IS NOT NULL) THEN COALESCE(record_topic, (internal_record_target(content_type, value))[1])
+            ELSE NULL::text
+        END AS topic,
+        CASE
+            WHEN (record_key IS NOT NULL) THEN (internal_record_target(content_type, value))[2]
+            ELSE NULL::text
+        END AS target_key
    FROM ((task t
      LEFT JOIN intent i ON ((id = intent_id)))
      LEFT JOIN LATERAL ( SELECT outcome,
@@ -2860,6 +3074,8 @@ comment outcome: how the last attempt ended; null before that
 comment detail: what the attempt reported, for example an error
 comment copy_id: the id under which retry() runs a failed task again
 comment has_followers: whether it is the head of a key with further tasks
+comment topic: only of a record: its target topic
+comment target_key: only of a record: its key there, or "base64:" and its Base64
 
 view escapement.tenants (
   tenant text,
@@ -2978,9 +3194,9 @@ UNION ALL
     kind,
     channel,
     state,
-    count(*) AS tasks,
-    0 AS due,
-    NULL::timestamp with time zone AS oldest_due_at
+    count(*) FILTER (WHERE (key_hash IS NULL)) AS tasks,
+    count(*) FILTER (WHERE ((partition = '-1'::integer) AND (due_at <= now()))) AS due,
+    min(due_at) FILTER (WHERE (partition = '-1'::integer)) AS oldest_due_at
    FROM (deferred d
      CROSS JOIN LATERAL ( SELECT queue,
             kind,
@@ -2990,7 +3206,7 @@ UNION ALL
            FROM task
           WHERE (id = task_id)
          OFFSET 0) t)
-  WHERE (key_hash IS NULL)
+  WHERE ((key_hash IS NULL) OR (partition = '-1'::integer))
   GROUP BY queue, kind, channel, state
 UNION ALL
  SELECT queue,
@@ -3096,7 +3312,7 @@ function escapement.admit_general(p_partitions escapement.batch_partition[], p_r
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 0cec01d9bc68cb63edcd2e82be0aefc2
+  body 88536621d397e5c8ad55265ff3e0650d
 comment The general path of admission: decides and writes any batch, and returns a verdict for each
 request. The caller has moved the positions.
 
@@ -3291,7 +3507,7 @@ function escapement.cancel_by_number(p_task bigint, p_source text, p_reason text
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 61a5c190408dce3361230bb6ab8d32ee
+  body 21b511c2f67064f6b68d8ddd464f30f7
 comment Cancels a task, and returns the same as cancel(). p_source is the one that the caller has named.
 
 function escapement.cancel_for(p_tenant text, p_namespace text, p_event_id text, p_reason text, p_unstarted_only boolean)
@@ -3321,6 +3537,14 @@ function escapement.cancel_one(p_task bigint, p_reason text DEFAULT NULL::text)
   body 98b423574adb14489ee84f30cd2f7257
 grant execute to escapement_operator
 comment Cancels one task, and no other of its request. Returns the same as cancel().
+
+function escapement.cancel_overtaken(p_partitions escapement.batch_partition[], INOUT requests escapement.request[], INOUT verdicts escapement.verdict[])
+  returns record
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3fc41689d9200a1ba39eda84b8d7904d
+comment Cancels the undecided records that a later one has overtaken. They lose their key, so that they
+replace nothing. It locks the budgets, so that concurrent admissions see each other's records.
 
 function escapement.cancel_replaced_tasks(p_verdicts escapement.verdict[])
   returns void
@@ -3748,6 +3972,14 @@ function escapement.dead_letter_line(topic text, partition integer, "offset" big
   RETURN concat_ws(chr(9), 'X', escapement.field(topic), partition, "offset", escapement.field(reason), translate(encode(envelope, 'base64'::text), chr(10), ''::text), CASE WHEN ((value IS NULL) OR (octet_length(value) > max_bytes)) THEN '\N'::text ELSE translate(encode(value, 'base64'::text), chr(10), ''::text) END, CASE WHEN (octet_length(value) > max_bytes) THEN 'withheld'::text ELSE 'whole'::text END)
 comment A value over the payload limit is withheld.
 
+function escapement.dead_letter_value(p_source text, p_value bytea)
+  returns bytea
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3cecd19c4acb23aaba0b04a012f3e374
+comment The value that a delayed record had, for its dead letter. On the topic "delayed", only a cancellation
+has none.
+
 function escapement.decayed(p_rate double precision, p_at timestamp with time zone)
   returns double precision
   language sql, stable, parallel unsafe
@@ -3798,7 +4030,7 @@ function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
   returns text
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8f5377cecdb495d69b8dd89845aa16a9
+  body dc89d9e18e5f847af83762d4074a973c
 comment Why the session's login may not declare a kind, with the fix; null if it may. The login needs the
 source, the role escapement_dispatcher and a grant to claim the kind. An application's login
 needs no grant for a new name, unless another login has a grant for that name. Another
@@ -3865,7 +4097,7 @@ function escapement.defer_late_requests(p_partitions escapement.batch_partition[
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 091da90e3689d80b9d414e5a8766615b
+  body 4ec5af3f2b4be880eee1301a4f9c4635
 comment The last step of an admission. It defers the late requests, and lets the stored commands for
 accepted requests run. It comes after all waits for locks, because those can make a request late
 too.
@@ -3944,13 +4176,6 @@ UNCHANGED. With new times, it starts from now. docs/guides/schedules.md has the 
 
 Give p_cron with p_zone (UTC), or p_every with p_anchor (the beginning of 1970). Other defaults:
 p_value '{}', p_tenant 'default', p_overlap SKIP (or ALLOW), p_missed LATEST (or NONE, or ALL).
-
-function escapement.delayed_value(p_value bytea)
-  returns bytea
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body e157398804ce75aa3ad3abf6bd36dedf
-comment The value that a record of the delayed topic had, for its dead letter.
 
 function escapement.delete_schedule(p_source text, p_name text, p_reason text DEFAULT NULL::text)
   returns text
@@ -4074,9 +4299,10 @@ comment The channels of a notification: those of the kind that the recipient has
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
+  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key, task.record_topic FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR ((t.state = 'FAILED'::escapement.task_state) AND (EXISTS ( SELECT FROM escapement.failed_record WHERE (failed_record.task_id = t.id) OFFSET 0))) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
 comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
-A task ends with its last attempt, or with a cancellation in the audit log.
+A task ends with its last attempt, or with a cancellation in the audit log. A failed record stays
+until somebody acts.
 
 function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_subject text DEFAULT NULL::text, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_content_type text DEFAULT 'application/json'::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns void
@@ -4107,7 +4333,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 882cae2c2ddfd441333fee2e04db10e0
+  body 332ff08a875495301d0da53b529f5606
 comment Checks and inserts requests that have one source, kind, tenant and time of issue.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
@@ -4217,7 +4443,7 @@ function escapement.figures()
   returns TABLE(metric text, help text, labels text[], value double precision)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 5649217a8ff84e0f3158fb053da92855
+  body 6a43669979baa742e5fcf3bb64a0d2e5
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
@@ -4269,17 +4495,19 @@ grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
 SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
 
-function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50)
+function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50, p_topic text DEFAULT NULL::text)
   returns TABLE(tasks bigint[], next_page text)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 819d1e889996f48c528adae73c1fea76
+  body fb518a696f6590a35fa1b11fef0d8bb6
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
 status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
+p_topic is the target topic of records, or a prefix followed by *. With it, p_key is their target key.
+Without it, p_key is a request's subject, or a record's target key or escapement-id.
 
 A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 Unless next_page is null, pass it as p_after with the same filters to go on.
@@ -4288,7 +4516,7 @@ function escapement.finish_replacements(p_events escapement.key_slip[])
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3d3cd3fa4e1ddd6d26edcfb23efd5590
+  body eea3cf5aad1cea885c3f1849248c1fe8
 comment Finishes the replacements that some key events name. Also replaces the quarantined head of each
 of their keys if a newer task exists. Inserts a new event for each task that is locked, and
 returns their number.
@@ -4383,7 +4611,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8d7980925cd5b9d18d6e296ee5e228b1
+  body 90ff3810164d2a82f5a341eacd99e597
 grant execute to escapement_dispatcher
 comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
 intent's acceptance and latest issued_at must be another hour older, so that a record that is
@@ -4570,7 +4798,7 @@ function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 244418702adc1d18fbb3c7900918a209
+  body f8e85f40bb2165c2fe6d2989899008ae
 grant execute to escapement_app
 grant execute to escapement_operator
 grant execute to escapement_reader
@@ -4688,11 +4916,11 @@ comment The accepted requests with a source and id. A kind with the routing PREF
 recipient, and p_source may also be the recipient's namespace. With p_tenant, only that tenant's
 requests are returned.
 
-function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text)
+function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text, p_topic text DEFAULT NULL::text)
   returns bigint
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body bff5365678a233e00fc27c9548b982b2
+  body 18ca14d37edc4e2b7bd9b9e4d855e200
 grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
 latest 10,000 of them, and returns how many.
@@ -4818,6 +5046,15 @@ comment Finalizes marked tasks. Returns the tasks that are left, because another
 them or their results don't fit into this transaction. A mark is final, so this needs neither a
 lease nor a grant. It fails if a claimed task has no mark.
 
+function escapement.internal_grant_topics(p_login text, p_topics text[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 63b9de713131cae4aad5037e1d796ab9
+grant execute to escapement_operator
+comment Lets a login publish to some more topics of the channel "kafka", and nothing else; for "escapement
+setup". It defines the channel if that is missing. A login that may publish to all topics keeps that right.
+
 function escapement.internal_has_rate(p_tasks bigint[])
   returns boolean
   language sql, stable, parallel unsafe, security definer
@@ -4836,13 +5073,13 @@ function escapement.internal_ingest_work(p_since text, OUT requests boolean, OUT
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 0a9fe0dcfa78a42cb5ca2b62447708f3
+  body de8aa33f388134a14d5129bdb3a0bf5f
 grant execute to escapement_ingest
 comment Says which of ingest's periodic calls may have work, so that an idle process makes one call
 instead of all:
   requests   decide_enqueued(), with the snapshot p_since, or advance_keys()
   schedules  fire_schedules(), now or within ten seconds
-  behind     partitions_behind()
+  behind     partitions_behind(), or internal_record_sources() now or within a second
   commands   run_stored_command()
 
 function escapement.internal_kafka_channels()
@@ -4857,7 +5094,7 @@ function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
   returns TABLE(task_id bigint, busy boolean)
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 354c54ca1b91b0ee80a1293d7ba6a9cf
+  body d6075c0d8a66b43846932730c9faf17d
 grant execute to escapement_operator
 comment Locks the tasks of an operator's change, so that none starts before the commit. Returns them in
 the order in which to change them: the order of each key, or the reverse with p_backwards. A task
@@ -4909,6 +5146,18 @@ grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
 it.
 
+function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition integer, p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body d241ce5b59969d84fc2725256030958b
+grant execute to escapement_ingest
+comment Applies the cancellations and replacements that a held partition has behind its position. They cancel
+the earlier record of their id now, which makes room, and are admitted in their turn.
+
 function escapement.internal_reclaim(p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_leases_from timestamp with time zone, p_from timestamp with time zone)
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -4925,6 +5174,61 @@ tasks were left over. The other rows are the tasks that will be retried, if the 
 Expiry depends only on time, so it needs no grant.
 
 If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
+
+function escapement.internal_record_sources()
+  returns TABLE(topic text, check_at timestamp with time zone, clock timestamp with time zone)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_sort=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body e53841c41c0a077018e0dd38a04082af
+grant execute to escapement_ingest
+comment record_source_checks() with the database's time. From the first call on, records wait for their topics.
+
+function escapement.internal_record_target(p_content_type text, p_value bytea)
+  returns text[]
+  language plpgsql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 8110e7e92a82d487a556fdf0cc8bcbbf
+grant execute to PUBLIC
+grant execute to escapement_operator
+grant execute to escapement_reader
+comment The topic and the key of a record, for people. A binary key is "base64:" and its Base64. It reads no
+table, and views call it with their reader's rights.
+
+function escapement.internal_records_read(p_topic text, p_topic_id uuid, p_partitions integer[], p_ends bigint[], p_at timestamp with time zone)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 12c30e734432dcd9d4ba34c7934fd50e
+grant execute to escapement_ingest
+comment The caller has seen that a topic's partitions ended at the offsets p_ends, at the time p_at or later.
+Returns whether ingest has reached them all, and then stores p_at.
+
+function escapement.internal_refuse_topic(p_kind text, p_topic text, p_problem text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 05e9c75023381824d5c99994a6acdcd8
+grant execute to escapement_dispatcher
+comment Stores that a record or a probe has found a topic refused. p_problem is a line of PublishProblems. The
+time until the next probe doubles whenever a topic that seemed to work refuses a record.
+
+function escapement.internal_refused_topics(p_kinds text[])
+  returns TABLE(kind text, topic text, wait_micros bigint)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 934a80a0430d814ab2ca8267075347a5
+grant execute to escapement_dispatcher
+comment The refused topics of some channels, those first that are to be probed next. A topic for which no
+record waits is forgotten a minute after it was last refused or opened.
 
 function escapement.internal_repeat_claim(p_owner text, p_tasks bigint[])
   returns SETOF escapement.task_lease
@@ -4999,6 +5303,17 @@ function escapement.internal_resume_records(p_keys bigint[], p_limit integer)
 grant execute to escapement_dispatcher
 comment Makes the postponed records of some keys due, in order, at most p_limit for each key. Returns
 these tasks. Also returns a row without a task for each key that has unpublished due records.
+
+function escapement.internal_resume_topic(p_kind text, p_topic text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 4b879aacb13a4d2bd378f5995e49a161
+grant execute to escapement_dispatcher
+comment Stores that a probe has found nothing wrong with a topic, and releases its next records, in their order.
 
 function escapement.internal_state(t escapement.task)
   returns text
@@ -5094,6 +5409,12 @@ grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 
+function escapement.is_cancellable(r escapement.request)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN (((r).subject IS NOT NULL) OR (escapement.is_delayed((r).content_type) IS NOT TRUE))
+comment A delayed record without an id can't be cancelled through its partition.
+
 function escapement.is_configured(p_tenant text)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -5114,7 +5435,13 @@ function escapement.is_delayed(content_type text)
   returns boolean
   language sql, immutable, parallel safe
   RETURN (content_type = 'application/vnd.escapement.delayed+json'::text)
-comment Whether ingest has made a request from a record of the delayed topic.
+comment Whether ingest has made a request from a record of one of the two delayed topics.
+
+function escapement.is_delayed_record(p_source text, p_topic text)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ((p_source = ('/'::text || p_topic)) AND ((p_topic ~~ '%.later'::text) OR (p_topic ~~ '%.delayed'::text)))
+comment The same for a request of the topic p_topic that ingest may have refused, and so has no content type.
 
 function escapement.is_failure(outcome text)
   returns boolean
@@ -5214,6 +5541,14 @@ function escapement.is_paused(p_queue text, p_tenant text, p_kind text, p_channe
   RETURN (p_paused && ARRAY[('queue '::text || p_queue), ('tenant '::text || p_tenant), ('kind '::text || p_kind), ('channel '::text || p_channel)])
 comment Whether a task must not be claimed. p_paused has an element like 'kind mail' for each pause.
 
+function escapement.is_record_for(t escapement.task, p_topic text, p_key text)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 1c608030dcc2962dad768fa513693eda
+comment Whether a task is a record for a topic, or a prefix followed by *, and has a target key. Null matches
+any. A key in the form of internal_record_target() stands for its bytes too.
+
 function escapement.is_replaceable(t escapement.task)
   returns boolean
   language sql, stable, parallel unsafe
@@ -5261,7 +5596,7 @@ function escapement.is_worth_choosing(t escapement.task, p_max_lost integer)
   returns boolean
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4987e5bef1bdd8426667b6b973690878
+  body 63663a246ccea451780353047b41205b
 comment Whether a read need not pass over a due task. It passes over those that lease_tasks() would refuse,
 and with p_max_lost those that have lost more leases in a row, or their last spare try.
 
@@ -5322,7 +5657,7 @@ function escapement.key_problems()
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 207671be2bcc2ac72b01d193e59ffa72
+  body c0f484ded66860857a960f2e116fccc4
 comment The rows of problems() about keys: one for each kind, from the 1,000 keys that are blocked longest.
 A head that runs or is due blocks its key too, but that is normal, or is reported as late work.
 
@@ -5429,6 +5764,13 @@ function escapement.late_check(s escapement.schedule, predecessor text, now time
   RETURN CASE WHEN ((s).missed <> 'NONE'::text) THEN NULL::timestamp with time zone WHEN (((s).last_at + escapement.grace()) > now) THEN ((s).last_at + escapement.grace()) WHEN (predecessor IS NOT NULL) THEN (now + escapement.grace()) ELSE NULL::timestamp with time zone END
 comment When the policy NONE next looks for a late occurrence. A claimed one may still be released unstarted.
 
+function escapement.later_record(p_key uuid, p_topic_id uuid, p_partition integer, p_offset bigint, p_issued bigint)
+  returns SETOF escapement.latest_record
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT l.key_hash, l.topic_id, l.partition, l."offset", l.source, l.event_id, l.issued, l.replaced, l.seen_at FROM escapement.latest_record l WHERE ((l.key_hash = later_record.p_key) AND CASE WHEN ((l.topic_id = later_record.p_topic_id) AND (l.partition = later_record.p_partition)) THEN (l."offset" > later_record.p_offset) ELSE (l.issued > later_record.p_issued) END) LIMIT 1; END
+comment The known record that was sent after one with the same id. Within a partition the offsets decide,
+and otherwise the timestamps.
+
 function escapement.lease_of(t escapement.task, p_routing text, p_timeout interval)
   returns TABLE(task_id bigint, attempt integer, tenant text, kind text, channel text, slot integer, action escapement.task_action, uncertain boolean, address text, lease_micros bigint, timeout_micros bigint, due_at timestamp with time zone, claimed_at timestamp with time zone, tries_left integer, idempotency_key text, namespace text, event_id text, subject text, content_type text, value bytea, accepted_at timestamp with time zone, traceparent text, baggage text)
   language sql, stable, parallel unsafe
@@ -5442,7 +5784,7 @@ function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body b807c2b7df79de7a4f2476e9c8d1c92d
+  body caddaee13a78136251664ce059673024
 comment Leases tasks that the login may claim; no other function does. Each existing task gets a row with
 either its lease or one of these reasons:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
@@ -5451,7 +5793,8 @@ either its lease or one of these reasons:
   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
                  ask again in retry_micros
   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
-                 switched the channel off, or the provider may have forgotten the idempotency key
+                 switched the channel off, or the provider may have forgotten the idempotency key.
+                 Or it deferred a record of a refused topic
   SUSPECT        it has lost more than p_max_lost leases in a row. It can lose spare_tries more
                  without being given up or parked
   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, or of another kind or channel
@@ -5546,11 +5889,11 @@ function escapement.list_ranges(p_section text, f escapement.task_filter)
   body 23da1490ccf1b130880d1e3792034f18
 comment The ranges of a section that can hold matching tasks.
 
-function escapement.list_sections(f escapement.task_filter, p_resumed text)
+function escapement.list_sections(f escapement.task_filter, p_topic text, p_resumed text)
   returns text[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 86eb1cabb0bd597883081ba388a961ef
+  body 71f4dd87186a35a00fe4eb36c1008411
 comment The sections that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
 section in which an earlier page has ended.
 
@@ -5684,6 +6027,12 @@ function escapement.login_memberships()
   body b1a0b94fba3d218771b2646e30b27ddd
 comment The roles that the session's login is a member of, directly or not.
 
+function escapement.longest_read_wait()
+  returns interval
+  language sql, immutable, parallel safe
+  RETURN '00:05:00'::interval
+comment How long a due record waits for ingest at most.
+
 function escapement.look_up_keys(p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
@@ -5711,15 +6060,15 @@ comment Splits found lanes into new ones, oldest first, and stored ones whose tu
 keeps its turn, and goes back to the task that was found. If the end of a task has not woken its
 tenant's lanes, because they were locked, that happens now.
 
-function escapement.matching_entries(p_entries escapement.list_entry[], f escapement.task_filter, p_limit integer)
+function escapement.matching_entries(p_entries escapement.list_entry[], p_section text, f escapement.task_filter, p_topic text, p_limit integer)
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set jit=off
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 7e91a9c529909489230fc958159a33ae
-comment The first p_limit of some entries whose tasks match a filter.
+  body 93097593373e07e3f7dbc8942928381a
+comment The first p_limit of some entries of a section whose tasks match a filter.
 
 function escapement.matching_minute(r escapement.recurrence, p_from timestamp without time zone, p_end date, p_step integer)
   returns timestamp without time zone
@@ -5875,6 +6224,21 @@ function escapement.no_kafka_channel(p_name text)
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
   body 067006a785c6a86343fd06e1eeccf356
+
+function escapement.note_delayed_records(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
+  returns escapement.verdict[]
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b5e52bb83d9f697cfc2b8ddc7e956f2e
+comment Runs when the tasks of a batch with delayed records are written. Remembers the records with ids, and
+returns the verdicts with the reasons for their receipts.
+
+function escapement.note_failed_records(p_tasks bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 0dfef57a9b81e564f7403b06d896fb31
+comment Remembers the records among some tasks that have just failed, for problems().
 
 function escapement.notification_entries(f escapement.task_filter, a escapement.list_entry, p_limit integer)
   returns escapement.list_entry[]
@@ -6090,8 +6454,8 @@ function escapement.prepare_records(INOUT requests escapement.request[], INOUT v
   returns record
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9a727e9423cd524aee770771691415dd
-comment Runs after validate_requests() if a batch has records. Sets each record's key, and flags
+  body b0f4e8afa392a4604d13b30b43d6f7b5
+comment Runs after validate_requests() if a batch has records. Sets each record's topic and keys, and flags
 cancellations.
 
 function escapement.preview_schedule(p_cron text DEFAULT NULL::text, p_zone text DEFAULT NULL::text, p_every interval DEFAULT NULL::interval, p_anchor timestamp with time zone DEFAULT NULL::timestamp with time zone, p_after timestamp with time zone DEFAULT NULL::timestamp with time zone, p_count integer DEFAULT NULL::integer)
@@ -6121,7 +6485,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8098deb7aacc39b9bfec034401a293fd
+  body 615ccef0dbd248f5f77ee1550fa8bbdd
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -6165,6 +6529,15 @@ function escapement.publish_limit()
   set search_path=escapement, pg_temp
   body 873dd07c7464bac54678f47746d2005a
 comment Runs when a new limit is committed, so that an open transaction does not block other new limits.
+
+function escapement.put_off_records(p_tasks bigint[])
+  returns SETOF escapement.claim_refusal
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 184286db4dd97a79228edf0c675b7ecb
+comment Takes the records for which record_waits() out of the due tasks, without an attempt. Those of refused
+topics are deferred. The others become due again after a quarter of the time that they have waited.
+Returns the answers of lease_tasks().
 
 function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text
@@ -6316,6 +6689,15 @@ function escapement.record_bytes(p_object jsonb, p_name text)
   body 0c461df70f324cfef43ba73ed70332f6
 comment The bytes of the member p_name, or of the one with the suffix _base64. Raises an error if it is malformed.
 
+function escapement.record_entries(f escapement.task_filter, p_topic text, a escapement.list_entry, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 17a83dda6ec5f580aefb4bdc90902a2d
+comment The first p_limit waiting or running records of a topic and key after the entry a, in their order.
+
 function escapement.record_fault(p_channel text, p_topics text[], p_subject text, p_content_type text, p_value bytea)
   returns text
   language plpgsql, stable, parallel unsafe
@@ -6324,12 +6706,24 @@ function escapement.record_fault(p_channel text, p_topics text[], p_subject text
 comment Why the record of a request is invalid; null if it is valid. A request without data only cancels
 the record with the same subject.
 
+function escapement.record_key_hash(p_tenant text, p_kind text, p_topic text, p_key bytea)
+  returns bigint
+  language sql, stable, parallel safe
+  RETURN (hashtextextended(encode(p_key, 'hex'::text), hashtextextended(concat_ws(chr(1), p_tenant, p_kind, p_topic), (0)::bigint)) | (1)::bigint)
+comment The hash of a record's topic and key; null without a key. It is odd, like enqueued_key_hash().
+
 function escapement.record_key_of(p_tenant text, p_kind text, p_content_type text, p_value bytea)
   returns bigint
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 9d5a2fb3a6970f33b9187440b2757f70
-comment The hash of a valid record's topic and key; null without a key. It is odd, like enqueued_key_hash().
+  body a82ccaef27ff2ffd89d2475045343586
+comment record_key_hash() of a valid record.
+
+function escapement.record_keys_named(p_tenant text, p_kind text, p_topic text, p_key text)
+  returns bigint[]
+  language sql, stable, parallel safe
+  RETURN ARRAY[escapement.record_key_hash(p_tenant, p_kind, p_topic, convert_to(p_key, 'UTF8'::name)), CASE WHEN (p_key ~ '^base64:([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$'::text) THEN escapement.record_key_hash(p_tenant, p_kind, p_topic, decode(substr(p_key, 8), 'base64'::text)) ELSE NULL::bigint END]
+comment The hashes of the keys that a person can mean by p_key.
 
 function escapement.record_of(p_content_type text, p_value bytea)
   returns jsonb
@@ -6338,16 +6732,53 @@ function escapement.record_of(p_content_type text, p_value bytea)
   body 72c530fe34b2e4a344b8013157671fbb
 comment Null if the request's data is not JSON.
 
+function escapement.record_problems()
+  returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
+  language sql, stable, parallel unsafe
+  set enable_sort=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 6efaed4c51611340ffaf4fe1861e3d09
+comment The rows of problems() about records.
+
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 97644a68b9d2700392d02dd847ac0a60
-comment Stores the requests of a batch that were refused for their content or as conflicts, for history()
-and problems(). Each kind keeps its latest 1,000 from Kafka and its latest 1,000 enqueued ones.
-So one application's mistakes do not hide those of another.
+  body b4374d4c574002d7b6b914cafcdb6aa3
+comment Stores refused requests of a batch, for history() and problems(). Each kind keeps its latest 1,000
+from Kafka and its latest 1,000 enqueued ones. So one application's mistakes do not hide those of
+another.
+
+function escapement.record_source_checks()
+  returns TABLE(source text, check_at timestamp with time zone)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT s.source, CASE WHEN (s.read_until IS NULL) THEN now() ELSE LEAST(( SELECT t.record_due FROM escapement.task t WHERE ((t.key_hash IS NOT NULL) AND (t.record_due > s.read_until) AND (t.state = 'SCHEDULED'::escapement.task_state)) ORDER BY t.record_due LIMIT 1), ( SELECT (GREATEST(l.seen_at, s.read_until) + '00:00:00.25'::interval) FROM escapement.latest_record l WHERE (l.source = s.source) ORDER BY l.seen_at LIMIT 1)) END AS "least" FROM escapement.record_source s; END
+comment For each topic of delayed records, when ingest should next find out how far it has read: at the due
+time of a record with an id, or to forget the rows of latest_record. Null if there is no need.
+
+function escapement.record_topic_of(t escapement.task)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 27786839b2ead687cbdd15bb68e92414
+comment The target topic of a task; null if it is not a record.
+
+function escapement.record_wait(t escapement.task)
+  returns text
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body c4ff5b0607e61b8b14aabb37f371068d
+comment What a record waits for, for history(); null if it is neither its target topic nor ingest.
+
+function escapement.record_waits(t escapement.task)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 30f8948f13c2350265c51156824ac2b6
+comment Whether a due record must wait for its target topic, or for ingest.
 
 function escapement.recurrence_of(p_cron text, p_zone text, p_every interval, p_anchor timestamp with time zone)
   returns escapement.recurrence
@@ -6392,6 +6823,11 @@ function escapement.refuse(p_subject text, p_table text, p_constraint text)
 comment Raises an error that describes a violated constraint in a sentence. Operator functions use it,
 because their callers don't know the tables.
 
+function escapement.refused_topic_id(p_kind text, p_topic text)
+  returns uuid
+  language sql, stable, parallel safe
+  RETURN escapement.hash_key(((p_kind || chr(1)) || p_topic))
+
 function escapement.release_deferred(p_topic_id uuid, p_partition integer, p_end bigint, p_at timestamp with time zone, p_limit integer)
   returns integer
   language plpgsql, volatile, parallel unsafe, security definer
@@ -6435,8 +6871,16 @@ Leases that have expired since are reported as released, because no attempt was 
 function escapement.replaced_by(p_intent bigint)
   returns text
   language sql, stable, parallel unsafe
-  RETURN concat('replaced by ', (SELECT ((intent.namespace || '|'::text) || intent.event_id) FROM escapement.intent WHERE (intent.id = replaced_by.p_intent)))
+  RETURN ('replaced by '::text || COALESCE((SELECT ((intent.namespace || '|'::text) || intent.event_id) FROM escapement.intent WHERE (intent.id = replaced_by.p_intent)), 'a later request'::text))
 comment The detail of the outcome of a task that a request has replaced.
+
+function escapement.replacement_text(v escapement.verdict, p_cancels boolean, p_ahead bigint)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 66700da617923b67846015db224cfed1
+comment What the receipt of an accepted record with an id says about the id's earlier record. The
+replacements of the batch are written. p_ahead is the task that it has cancelled before its turn.
 
 function escapement.replacement_time()
   returns timestamp with time zone
@@ -6487,14 +6931,14 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 86fb477516d68ffa889c0a2ac29bac4e
+  body c598c77a48341dbbf4c60f76788be666
 comment The rows of problems() about requests that were refused or have not come through ingest.
 
 function escapement.require_admissible(s escapement.schedule)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 606ddabea489b3998394de1123982e17
+  body 00ce529b8754a7018e7cc398735a53bd
 comment Raises an error if admission would refuse a schedule's requests.
 
 function escapement.require_channel_name(p_name text)
@@ -6583,6 +7027,13 @@ function escapement.require_task_kind(p_right text, p_source text, p_kind text)
 comment Raises an error unless a kind exists with one task for each request, and the session's login has
 the source and a right for the kind.
 
+function escapement.require_topic(p_kind text, p_content_type text, p_value bytea)
+  returns void
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 35a2d93919eb051bec2289baa2ae5301
+comment Raises an error if the session's login may not publish a valid record.
+
 function escapement.require_visible_marks(p_tasks bigint[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -6605,7 +7056,7 @@ function escapement.reschedule(p_task bigint, p_attempt integer, p_due timestamp
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3cf1b8f5792db95c24798425ed5d8bae
+  body c1b03ecbcaaf95338b16725e53c7d22f
 grant execute to escapement_operator
 comment Changes the due time of a waiting task; a past time means now. A query about an earlier call is
 not made before query_from(). p_attempt is the task's attempt as the caller has seen it.
@@ -6775,7 +7226,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 1c337bbd149c41ab28ef82945293d1cd
+  body 2631513381f1d4ce54540202d5d66d01
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -7249,7 +7700,7 @@ function escapement.store_kind_grant(p_login text, p_kind text, p_enqueue boolea
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b135fa417cd435a7466a6f516eff793e
+  body 315123d9ed83fa224fa2132545bec30c
 comment Stores a grant, also for a kind that does not exist yet.
 
 function escapement.store_limit(p_new escapement.dispatch_limit)
@@ -7290,6 +7741,17 @@ function escapement.stored_routes(f escapement.claim_filter, p_from timestamp wi
   body 5cdd9095d30767f25d1310791eef8ef7
 comment The caller's routes that have stored lanes, each with the first turn.
 
+function escapement.subject_key(k escapement.kind, p_tenant text, p_subject text, p_source text, p_content_type text)
+  returns uuid
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 454514a67cd1a925e9c2a5e37be76723
+comment The key of a request with a subject. The subjects of an application's records belong to its source, so
+that it can't replace another's record. Operators and the producers of Kafka share theirs. A source
+keeps a key that it has stored, also from an earlier release or other grants.
+
 function escapement.submit(p_source text, p_id text, p_tenant text, p_kind text, p_value bytea, p_subject text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_issued timestamp with time zone DEFAULT NULL::timestamp with time zone, p_content_type text DEFAULT NULL::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns TABLE(decision text, reason text)
   language plpgsql, volatile, parallel unsafe, security definer
@@ -7316,7 +7778,7 @@ function escapement.suspend(p_channel text, p_reason text)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 7f715c9ea35cf0a4d4dfbb959bf33e0c
+  body b1a067f58257071af1536778e62900f4
 grant execute to escapement_dispatcher
 comment Lets a dispatcher pause a channel whose provider rejects its credentials, until an operator
 resumes it. A restricted login must have the right to claim every kind that uses the channel.
@@ -7373,9 +7835,9 @@ comment The limits of some tasks. A task has at most three.
 function escapement.task_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_now timestamp with time zone)
   returns TABLE(obstacle text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND (EXISTS ( SELECT FROM escapement.holding_schedule(task_obstacle.t) holding_schedule(holding_schedule))))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text ELSE NULL::text END AS "case"; END
-comment Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), or the
-observation that ends or parks it. The obstacle is null if it can be leased.
+  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND (EXISTS ( SELECT FROM escapement.holding_schedule(task_obstacle.t) holding_schedule(holding_schedule))))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text WHEN (((t).record_due IS NOT NULL) AND ((t).state = 'SCHEDULED'::escapement.task_state) AND (((t).key_hash IS NOT NULL) OR (EXISTS ( SELECT FROM escapement.refused_topic))) AND escapement.record_waits(t)) THEN 'RECORD_WAITS'::text ELSE NULL::text END AS "case"; END
+comment Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), the
+observation that ends or parks it, or RECORD_WAITS. The obstacle is null if it can be leased.
 
 function escapement.task_result(p_source text, p_id text, p_kind text, p_wait interval DEFAULT NULL::interval)
   returns TABLE(state text, result bytea, failure text)
@@ -7461,7 +7923,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body eda5ae49b08a25196722c30c94fe2b26
+  body fe6f19e3f250d43aa32fc8abc0d71fb6
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -7506,6 +7968,14 @@ function escapement.unfinalized_lease()
   RETURN '9999-01-01 13:00:00+13'::timestamp with time zone
 comment The lease_until of a marked task that transition() could not finalize. This lease never expires,
 so only internal_sweep_marks() retries the task. problems() finds the task by this value.
+
+function escapement.unread_partition(t escapement.task)
+  returns integer
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 4ff84971bd2764f97c741357cf374269
+comment The partition that a due record waits for, or -1 if none is known; null if it does not wait. A
+record without a delay can't be cancelled before its due time.
 
 function escapement.unserved(p_queue text, p_kinds text[], p_channels text[], p_limited escapement.lane[] DEFAULT '{}'::escapement.lane[])
   returns TABLE(kind text, channel text, due_since timestamp with time zone)
@@ -7620,7 +8090,7 @@ function escapement.was_replaced(i escapement.intent, k escapement.kind)
   returns boolean
   language sql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 95ab3251e070b3b66b47f4c61ff59629
+  body c51765739328c556411c1964f1fcaf61
 comment Whether a newer request has replaced a failed one, through Tasks.replace or in its key.
 
 function escapement.weekday_names()
@@ -7762,14 +8232,14 @@ function escapement.write_receipts(p_partitions escapement.batch_partition[], p_
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body d3622e3078561d1fa1fd00e7e6dd1776
+  body f58585a52d678e0818de26c5956d17f5
 comment Writes the receipts, dispatch hints and dead letters of a batch whose tasks are written.
 
 function escapement.write_requests(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8d32b776a1c152e3f1a7a68640dd4185
+  body 66ab058236d1904749190c6e193963c5
 comment Step 4: writes what follows from the decisions, apart from the budgets.
 
 function escapement.zone_offset(zone text, instant timestamp without time zone)

@@ -14,9 +14,14 @@ channels:
     messages:
       request: {$ref: '#/components/messages/request'}
       binaryRequest: {$ref: '#/components/messages/binaryRequest'}
+  later:
+    address: escapement.later
+    description: Records that are published to another topic when they are due.
+    messages:
+      laterRecord: {$ref: '#/components/messages/laterRecord'}
   delayed:
     address: escapement.delayed
-    description: Records that are published to another topic when they are due.
+    description: The same, but a record's key identifies it.
     messages:
       delayedRecord: {$ref: '#/components/messages/delayedRecord'}
   receipts:
@@ -52,6 +57,7 @@ channels:
 
 operations:
   receiveRequests: {action: receive, channel: {$ref: '#/channels/requests'}}
+  receiveLaterRecords: {action: receive, channel: {$ref: '#/channels/later'}}
   receiveDelayedRecords: {action: receive, channel: {$ref: '#/channels/delayed'}}
   receiveCommands: {action: receive, channel: {$ref: '#/channels/commands'}}
   sendReceipts: {action: send, channel: {$ref: '#/channels/receipts'}}
@@ -127,6 +133,22 @@ components:
       bindings:
         kafka:
           key: {type: string, description: 'The minute, the word tenant or kind, and its name, with spaces between them.'}
+    laterRecord:
+      title: Record to publish later
+      description: The key, the value and all other headers are published unchanged.
+      contentType: application/octet-stream
+      headers:
+        type: object
+        required: [escapement-topic]
+        properties:
+          escapement-topic: {type: string, description: The target topic.}
+          escapement-due: {type: string, description: When to publish it. Give this or the delay.}
+          escapement-delay-ms: {type: string, description: Milliseconds after the record's timestamp.}
+          escapement-id: {type: string, description: A later record with this id and target topic replaces it.}
+          escapement-cancel: {enum: ['true', 'false'], description: Whether to cancel the record with the id.}
+          escapement-partition: {type: string, pattern: '^[0-9]+$', description: The target partition.}
+          escapement-tenant: {type: string, default: default, description: Whose budget it uses.}
+          escapement-channel: {type: string, default: kafka, description: The Kafka channel.}
     delayedRecord:
       title: Delayed record
       description: The value and all other headers are published unchanged. A later record with the same key replaces this one, and a null value cancels it.

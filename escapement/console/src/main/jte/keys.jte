@@ -22,8 +22,9 @@
       <tbody>
       @for(Rows.BlockedKey one : keys)
         !{var head = one.head();}
+        !{var key = head.targetKey() == null ? head.key() : head.targetKey();}
         <tr>
-          <td class="first"><a href="${Links.tasks(TaskSet.OUTSTANDING, "tenant", head.tenant(), "key", head.key())}">${head.key()}</a> <small>${head.tenant()}</small></td>
+          <td class="first"><a href="${Links.tasks(TaskSet.OUTSTANDING, "tenant", head.tenant(), "topic", head.targetKey() == null ? null : head.topic(), "key", key)}">${key}</a> <small>${head.tenant()}@if(head.topic() != null), ${head.topic()}@endif</small></td>
           <td data-label="Kind">${head.kind()}</td>
           <td data-label="First task"><a href="${Links.request(head.source(), head.id())}">${head.id()}</a></td>
           <td data-label="Its state"><span class="state ${Display.words(one.reason())}">${Display.capitalized(Display.words(one.reason()))}</span></td>

@@ -16,6 +16,7 @@
 @param Instant now
 !{boolean filtered = !filter.equals(TaskFilter.of(filter.state()));}
 !{var changes = frame.mayAct() ? TaskWords.changes(page.tasks()) : java.util.List.<TaskChange>of();}
+!{boolean records = page.tasks().stream().anyMatch(task -> task.topic() != null);}
 !{var timeLabel = TaskWords.timeLabel(page.tasks());}
 !{boolean errors = page.tasks().stream().anyMatch(task -> task.outcome() != null && !Display.cssClass(task.outcome()).equals("good"));}
 @template.layout(frame = frame, content = @`
@@ -32,6 +33,7 @@
     <label>Source <input name="source" value="${filter.source()}"></label>
     <label>Id begins with <input name="id" value="${filter.idPrefix()}"></label>
     <label>Key <input name="key" value="${filter.key()}"></label>
+    <label>Topic <input name="topic" value="${filter.topic()}"></label>
     @if(filter.channel() != null)<label>Channel <input name="channel" value="${filter.channel()}"></label>@endif
     @if(filter.failure() != null)<label>Failure <input name="failure" value="${filter.failure()}"></label>@endif
     <span class="buttons"><button>Filter</button>@if(filtered) <a href="${Links.tasks(filter.state())}">Clear</a>@endif</span>
@@ -56,16 +58,17 @@
       @endif
       <div class="table">
       <table class="tasks">
-        <thead><tr><th>Request</th><th>State</th><th>Kind</th><th>Tenant</th><th class="n">Attempt</th><th>${timeLabel}</th>@if(errors)<th>Last error</th>@endif</tr></thead>
+        <thead><tr><th>Request</th><th>State</th><th>Kind</th>@if(records)<th>Topic</th>@endif<th>Tenant</th><th class="n">Attempt</th><th>${timeLabel}</th>@if(errors)<th>Last error</th>@endif</tr></thead>
         <tbody>
         @for(TaskSummary task : page.tasks())
           <tr>
             <td class="request">
               @if(!changes.isEmpty())<input type="checkbox" name="task" value="${TaskWords.key(task)}" aria-label="Select ${task.id()}">@endif
-              <div><a href="${Links.request(task.source(), task.id())}">${task.id()}</a> <small>${task.source()}@if(task.key() != null), key ${task.key()}@endif</small></div>
+              <div><a href="${Links.request(task.source(), task.id())}">${task.id()}</a> <small>${task.source()}@if(task.key() != null && task.topic() == null), key ${task.key()}@endif</small></div>
             </td>
             <td class="when">@template.status(status = task.status())@if(task.copyId() != null) <small><a href="${Links.request(task.source(), task.copyId())}">retried</a></small>@endif</td>
-            <td>${task.kind()}@if(!task.channel().equals("local")) <small>${task.channel()}</small>@endif</td>
+            <td>${task.kind()}@if(!task.channel().equals("local") && task.topic() == null) <small>${task.channel()}</small>@endif</td>
+            @if(records)<td data-label="Topic">${task.topic()}@if(task.targetKey() != null) <small>key ${task.targetKey()}</small>@endif</td>@endif
             <td data-label="Tenant">${task.tenant()}</td>
             <td class="n" data-label="Attempt">${task.attempt()}</td>
             <td class="when" data-label="${TaskWords.timeLabel(task.status())}">@template.relative(at = task.at(), now = now)</td>

@@ -23,9 +23,14 @@ final class BatchBuilder {
   private final Partitions partitions;
   private final Set<String> holdTopics;
   private final String sharedTopic;
+  private final List<String> delayedTopics;
 
-  /** Partitions of the shared topic are held only while the global budget is full. */
-  BatchBuilder(Partitions partitions, Set<String> holdTopics, String sharedTopic) {
+  BatchBuilder(
+      Partitions partitions,
+      Set<String> holdTopics,
+      String sharedTopic,
+      List<String> delayedTopics) {
+    this.delayedTopics = delayedTopics;
     this.partitions = partitions;
     this.holdTopics = holdTopics;
     this.sharedTopic = sharedTopic;
@@ -82,16 +87,22 @@ final class BatchBuilder {
       @Nullable Long position,
       List<ConsumerRecord<byte[], byte[]>> records,
       OffsetAndMetadata next) {
-    WhenFull whenFull =
-        !holdTopics.contains(partition.topic())
-            ? WhenFull.REJECT
-            : partition.topic().equals(sharedTopic)
-                ? WhenFull.HOLD_FOR_LEDGER
-                : WhenFull.HOLD_FOR_TENANT;
     return new PartitionBatch(
         records,
         new PositionAdvance(
-            key, position, next.offset(), next.leaderEpoch().orElse(null), whenFull),
+            key,
+            position,
+            next.offset(),
+            next.leaderEpoch().orElse(null),
+            whenFull(partition.topic())),
         partitions.epoch(partition));
+  }
+
+  /** The producers of delayed records read no receipts, so their topics wait by default. */
+  private WhenFull whenFull(String topic) {
+    if (holdTopics.contains(topic)) {
+      return topic.equals(sharedTopic) ? WhenFull.HOLD_FOR_LEDGER : WhenFull.HOLD_FOR_TENANT;
+    }
+    return delayedTopics.contains(topic) ? WhenFull.HOLD_FOR_LEDGER : WhenFull.REJECT;
   }
 }

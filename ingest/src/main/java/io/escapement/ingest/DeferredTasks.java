@@ -30,7 +30,7 @@ final class DeferredTasks implements Loop.Body {
   private static final Duration SHORT_PAUSE = Duration.ofMillis(100);
 
   /** A broker that has just started may not know a topic yet. */
-  private static final Duration MISSING_LIMIT = Duration.ofSeconds(30);
+  static final Duration MISSING_LIMIT = Duration.ofSeconds(30);
 
   private static final int MAX_RELEASED = 1_000;
 

@@ -65,6 +65,7 @@ public final class IngestAssembly implements AutoCloseable {
   private static final String SCHEDULES = "schedules";
   private static final String DEFERRED = "deferred";
   private static final String STORED_COMMANDS = "stored-commands";
+  private static final String RECORD_SOURCES = "record-sources";
   private static final String READ_AHEAD = "read-ahead";
 
   private final String name;
@@ -117,7 +118,7 @@ public final class IngestAssembly implements AutoCloseable {
       requireBroker(admin, kafka, config.kafkaTimeout());
       TopicLookup lookup = new TopicLookup(admin, config.kafkaTimeout());
       requireTopic(lookup, topic, commands ? ", or set ingest.commands=false" : "");
-      PollBudget budget = new PollBudget();
+      PollBudget budget = new PollBudget(topics);
       TopicWatch watch = new TopicWatch(lookup, budget);
       Consumer<byte[], byte[]> consumer =
           wrapper.apply(consumer(ConsumerSettings.ofGroupMember(kafka, config), watch, budget));
@@ -134,7 +135,7 @@ public final class IngestAssembly implements AutoCloseable {
               consumer,
               pattern,
               topic,
-              commands ? null : topics.delayed(),
+              commands ? List.of() : List.of(topics.later(), topics.delayed()),
               watch,
               lookup,
               budget,
@@ -150,16 +151,19 @@ public final class IngestAssembly implements AutoCloseable {
         jobs.put(DEFERRED, new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
         jobs.put(STORED_COMMANDS, new StoredCommands(ingest.catchUp(), stats));
         jobs.put("job-watch", new JobWatch(ingest, enqueued, this::wakeFor));
-        if (!config.holdTopics().isEmpty()) {
-          Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
-          jobs.put(
-              READ_AHEAD,
-              new ReadAhead(
-                  ingest,
-                  topic,
-                  key -> config.holdTopics().contains(key.topic()) && loop.monitor().owns(key),
-                  own -> consumer(ahead, new TopicWatch(lookup, own), own)));
-        }
+        jobs.put(RECORD_SOURCES, new RecordSources(ingest.catchUp(), lookup, nanoClock));
+        Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
+        jobs.put(
+            READ_AHEAD,
+            new ReadAhead(
+                ingest,
+                topics,
+                one ->
+                    (topics.hasDelayedRecords(one.topic())
+                            ? one.held()
+                            : config.holdTopics().contains(one.topic()))
+                        && loop.monitor().owns(one.key()),
+                own -> consumer(ahead, new TopicWatch(lookup, own), own)));
       }
       meters.bind(() -> new KafkaClientMetrics(consumer), KafkaClientMetrics::close);
       register(label);
@@ -179,6 +183,7 @@ public final class IngestAssembly implements AutoCloseable {
     if (work.behind()) {
       wake(DEFERRED);
       wake(READ_AHEAD);
+      wake(RECORD_SOURCES);
     }
     if (work.commands()) {
       wake(STORED_COMMANDS);

@@ -14,7 +14,8 @@ import java.util.Set;
  *     larger batch costs less for each record and locks the budgets longer (default 500)
  * @param holdTopics the requests topics whose partitions wait while a budget is full; on the others
  *     records are refused. For room in a tenant's budget only that tenant's own topic waits
- *     (default none)
+ *     (default none). The delayed topics always wait for the ledger's budget, and for a tenant's if
+ *     they are named
  * @param kafkaTimeout for requests to Kafka besides polling (default 10 s)
  */
 public record IngestConfig(

@@ -28,7 +28,6 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.WakeupException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,11 +86,8 @@ final class IngestLoop implements Loop.Body {
 
   private Pattern pattern;
 
-  /**
-   * The delayed topic, until a Kafka channel is defined and the topic is subscribed. Null from then
-   * on, and in the consumer of commands.
-   */
-  private @Nullable String delayedTopic;
+  /** The delayed topics, until a Kafka channel is defined and they are subscribed. */
+  private List<String> delayedTopics;
 
   private long nextOffsetsNanos;
   private List<PartitionBatch> roomRetry = List.of();
@@ -104,7 +100,7 @@ final class IngestLoop implements Loop.Body {
       Consumer<byte[], byte[]> consumer,
       Pattern pattern,
       String sharedTopic,
-      @Nullable String delayedTopic,
+      List<String> delayedTopics,
       TopicWatch topics,
       TopicLookup lookup,
       PollBudget budget,
@@ -120,7 +116,7 @@ final class IngestLoop implements Loop.Body {
     this.roomRetriedNanos = nanoClock.getAsLong();
     this.consumer = consumer;
     this.pattern = pattern;
-    this.delayedTopic = delayedTopic;
+    this.delayedTopics = delayedTopics;
     this.budget = budget;
     this.ledger = ledger;
     this.topics = topics;
@@ -128,7 +124,7 @@ final class IngestLoop implements Loop.Body {
     this.partitions = new Partitions(consumer, this::awaitDecisions);
     this.positions =
         new PositionLookup(partitions, lookup, ledger, ledgerThread, this::failed, nanoClock);
-    this.batches = new BatchBuilder(partitions, config.holdTopics(), sharedTopic);
+    this.batches = new BatchBuilder(partitions, config.holdTopics(), sharedTopic, delayedTopics);
     this.pending =
         new PendingBatches(
             partitions, ledgerThread, decider, pace, stats, retry::succeeded, this::failed);
@@ -157,9 +153,10 @@ final class IngestLoop implements Loop.Body {
       }
       denied.retry();
       positions.applyAnswer();
-      if (delayedTopic != null && positions.publishes()) {
-        pattern = Pattern.compile(pattern + "|" + Pattern.quote(delayedTopic));
-        delayedTopic = null;
+      if (!delayedTopics.isEmpty() && positions.publishes()) {
+        delayedTopics.forEach(
+            topic -> pattern = Pattern.compile(pattern + "|" + Pattern.quote(topic)));
+        delayedTopics = List.of();
         consumer.subscribe(pattern, partitions);
       }
       if (retry.remaining().isZero()) {

@@ -1,15 +1,18 @@
 package io.escapement.ingest;
 
 import io.escapement.ingest.read.CommandReader;
+import io.escapement.ingest.read.DelayedReader;
 import io.escapement.ingest.read.PollBudget;
 import io.escapement.ingest.read.RequestReader;
-import io.escapement.ledger.PartitionKey;
+import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.CatchUpCalls.PartitionBehind;
 import io.escapement.ledger.admission.CommandRecord;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.PositionAdvance;
+import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,17 +30,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads on behind a record that waits for room, and stores the commands that it finds in the
  * ledger. They need no room, and a cancellation makes some. Malformed commands are refused in their
- * turn.
+ * turn. On a delayed topic, it looks for the records that cancel or replace another.
  */
 final class ReadAhead implements Loop.Body {
 
   private static final Duration PAUSE = Duration.ofMillis(250);
 
   private final IngestLedger ledger;
-  private final String sharedTopic;
-  private final Predicate<PartitionKey> wanted;
+  private final TopicNames topics;
+  private final Predicate<PartitionBehind> wanted;
   private final Function<PollBudget, Consumer<byte[], byte[]>> consumers;
-  private final PollBudget budget = new PollBudget();
+  private final PollBudget budget;
 
   /** The consumer's next offsets. They avoid needless seeks, which would drop fetched records. */
   private final Map<TopicPartition, Long> nextOffsets = new HashMap<>();
@@ -47,11 +50,12 @@ final class ReadAhead implements Loop.Body {
   /** {@code consumers} creates a consumer without a group, when one is first needed. */
   ReadAhead(
       IngestLedger ledger,
-      String sharedTopic,
-      Predicate<PartitionKey> wanted,
+      TopicNames topics,
+      Predicate<PartitionBehind> wanted,
       Function<PollBudget, Consumer<byte[], byte[]>> consumers) {
     this.ledger = ledger;
-    this.sharedTopic = sharedTopic;
+    this.topics = topics;
+    this.budget = new PollBudget(topics);
     this.wanted = wanted;
     this.consumers = consumers;
   }
@@ -60,7 +64,7 @@ final class ReadAhead implements Loop.Body {
   public Duration runOnce() {
     Map<TopicPartition, PartitionBehind> behind = new HashMap<>();
     for (PartitionBehind one : ledger.catchUp().partitionsBehind()) {
-      if (wanted.test(one.key())) {
+      if (wanted.test(one)) {
         behind.put(new TopicPartition(one.topic(), one.partition()), one);
       }
     }
@@ -78,7 +82,7 @@ final class ReadAhead implements Loop.Body {
         store(
             new PositionAdvance(partition.key(), partition.readTo(), next.offset()),
             polled.records(one.getKey()),
-            new CommandReader(maxPayloadBytes));
+            maxPayloadBytes);
         stored = true;
       }
     }
@@ -111,7 +115,20 @@ final class ReadAhead implements Loop.Body {
   }
 
   private void store(
-      PositionAdvance range, List<ConsumerRecord<byte[], byte[]>> records, CommandReader reader) {
+      PositionAdvance range, List<ConsumerRecord<byte[], byte[]>> records, int maxPayloadBytes) {
+    if (topics.hasDelayedRecords(range.partition().topic())) {
+      DelayedReader reader = new DelayedReader(topics, maxPayloadBytes, InstantSource.system());
+      List<Submission.Request> withIds = new ArrayList<>();
+      for (ConsumerRecord<byte[], byte[]> record : records) {
+        if (reader.read(record, 0) instanceof Submission.Request request
+            && request.subject() != null) {
+          withIds.add(request);
+        }
+      }
+      ledger.catchUp().readRecordsAhead(range, withIds);
+      return;
+    }
+    CommandReader reader = new CommandReader(maxPayloadBytes);
     List<CommandRecord.Command> commands = new ArrayList<>();
     for (ConsumerRecord<byte[], byte[]> record : records) {
       if (RequestReader.isCommand(record)
@@ -119,7 +136,7 @@ final class ReadAhead implements Loop.Body {
         commands.add(command);
       }
     }
-    String tenant = RequestReader.ownerOf(range.partition().topic(), sharedTopic);
+    String tenant = RequestReader.ownerOf(range.partition().topic(), topics.requests());
     ledger.catchUp().readAhead(range, tenant, commands);
   }
 

@@ -2,7 +2,9 @@ package io.escapement.ledger;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Prepares a database and a login for an application, or writes the SQL that does the same.
@@ -10,8 +12,14 @@ import java.util.Set;
  * <p>Failure: {@link LedgerUnavailableException}.
  *
  * @param withServer whether the login also runs ingest and the relay
+ * @param topics those to which it may publish records: names, or prefixes followed by {@code *}
  */
-public record ApplicationSetup(String application, String login, boolean withServer) {
+public record ApplicationSetup(
+    String application, String login, boolean withServer, List<String> topics) {
+
+  public ApplicationSetup(String application, String login, boolean withServer) {
+    this(application, login, withServer, List.of());
+  }
 
   /** SQLSTATE of statement_timeout and lock_timeout. */
   private static final Set<String> TIMED_OUT = Set.of("57014", "55P03");
@@ -80,8 +88,22 @@ public record ApplicationSetup(String application, String login, boolean withSer
         set local escapement.login = %s;
         set local escapement.with_server = %s;
 
-        %s"""
-        .formatted(literal(application), literal(login), withServer, SqlScript.setup("login"));
+        %s%s"""
+        .formatted(
+            literal(application),
+            literal(login),
+            withServer,
+            SqlScript.setup("login"),
+            topicsSql());
+  }
+
+  private String topicsSql() {
+    return topics.isEmpty()
+        ? ""
+        : "select escapement.internal_grant_topics(%s, array[%s]);\n"
+            .formatted(
+                literal(login),
+                topics.stream().map(ApplicationSetup::literal).collect(Collectors.joining(", ")));
   }
 
   private static String literal(String text) {

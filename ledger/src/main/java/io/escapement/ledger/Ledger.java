@@ -66,11 +66,7 @@ public class Ledger implements AutoCloseable {
   }
 
   public LedgerSettings settings() {
-    // This also runs before the schema's version is checked, so the last column may be missing.
-    return sql.one(
-        LedgerSettings.class,
-        "select ledger_id, max_payload_bytes, to_jsonb(s) @> '{\"publishes\": true}'"
-            + " from escapement.settings s");
+    return sql.one(LedgerSettings.class, LedgerSettings.QUERY);
   }
 
   public List<Kind> kinds() {

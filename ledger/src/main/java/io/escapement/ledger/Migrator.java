@@ -149,6 +149,14 @@ public final class Migrator {
         config, "read", connection -> Sql.list(connection, TopicNeeds.class, query).getFirst());
   }
 
+  /** Reads as the configured user, who needs no role for it. */
+  public static LedgerSettings settings(LedgerConfig config) {
+    return ask(
+        config,
+        "read",
+        connection -> Sql.list(connection, LedgerSettings.class, LedgerSettings.QUERY).getFirst());
+  }
+
   private interface Step<T> {
     T on(Connection connection) throws SQLException;
   }

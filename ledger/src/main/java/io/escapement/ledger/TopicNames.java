@@ -34,7 +34,12 @@ public record TopicNames(String prefix) {
     return requests() + "." + tenant;
   }
 
-  /** Plain records that are to be published later. */
+  /** Plain records that are to be published later, as they are. */
+  public String later() {
+    return prefix + ".later";
+  }
+
+  /** The same, but a record's key identifies it, and a header has its target key. */
   public String delayed() {
     return prefix + ".delayed";
   }
@@ -46,16 +51,30 @@ public record TopicNames(String prefix) {
 
   /** Whether only Kafka channels need a topic. */
   public boolean isForPublishing(String topic) {
-    return topic.equals(delayed()) || topic.equals(published());
+    return hasDelayedRecords(topic) || topic.equals(published());
+  }
+
+  /** Whether it is {@link #later} or {@link #delayed}. */
+  public boolean hasDelayedRecords(String topic) {
+    return topic.equals(later()) || topic.equals(delayed());
+  }
+
+  /**
+   * The beginning of the empty topic whose name says which ledger owns these topics. The ACLs for
+   * the requests topics include it.
+   */
+  public String owner() {
+    return requests() + "-owner-";
   }
 
   /** Whether a topic is one of these. Users' topics may have the prefix too. */
   public boolean owns(String topic) {
     return topic.startsWith(prefix)
-        && (Stream.of(tenantRequests(""), dispatch(""), prefix + "-views-")
+        && (Stream.of(tenantRequests(""), dispatch(""), owner(), prefix + "-views-")
                 .anyMatch(topic::startsWith)
             || List.of(
                     requests(),
+                    later(),
                     delayed(),
                     published(),
                     commands(),

@@ -543,6 +543,7 @@ class CommandPostgresTest extends LedgerCommandFixture {
           and has_function_privilege('escapement_operator', p.oid, 'execute')
           and proname not in ('internal_lock_tasks', 'internal_cancel_undecided',
             'internal_state', 'internal_status', 'internal_task_is',
+            'internal_record_target', 'internal_grant_topics',
             'command', 'audit', 'clock', 'fold', 'outcome', 'positions',
                               'slot_state', 'submit', 'stop_position', 'unserved',
                               'idempotency_key', 'enqueue', 'history',

@@ -224,6 +224,7 @@ class EnqueuePostgresTest {
             "history",
             "internal_declare_channel",
             "internal_missing_parts",
+            "internal_record_target",
             "internal_replace_task",
             "internal_require_kafka_channel",
             "internal_state",

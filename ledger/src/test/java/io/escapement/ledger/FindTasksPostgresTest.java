@@ -118,6 +118,7 @@ class FindTasksPostgresTest {
                   : null,
               random.nextInt(2) == 0 ? model.key() : null,
               random.nextInt(6) == 0 ? model.channel() : null,
+              null,
               null);
       found += compare(filter, 1 + random.nextInt(30)).size();
     }
@@ -129,7 +130,8 @@ class FindTasksPostgresTest {
     assertThat(paged(TaskFilter.of(TaskSet.RETRYING), 3).stream().map(TaskSummary::at)).isSorted();
     assertThat(paged(TaskFilter.of(TaskSet.DUE), 3).stream().map(TaskSummary::at)).isSorted();
     List<TaskSummary> key =
-        paged(new TaskFilter(TaskSet.OUTSTANDING, null, "t1", null, null, "k0", null, null), 2);
+        paged(
+            new TaskFilter(TaskSet.OUTSTANDING, null, "t1", null, null, "k0", null, null, null), 2);
     assertThat(key.stream().map(TaskSummary::task)).hasSizeGreaterThan(2).isSorted();
   }
 
@@ -153,7 +155,8 @@ class FindTasksPostgresTest {
         .allSatisfy(
             row -> {
               TaskFilter filter =
-                  new TaskFilter(TaskSet.ALL, null, null, null, null, null, null, row.failure());
+                  new TaskFilter(
+                      TaskSet.ALL, null, null, null, null, null, null, row.failure(), null);
               assertThat(paged(filter.in(TaskSet.QUARANTINED), 50))
                   .hasSize((int) row.quarantined());
               assertThat(paged(filter, 50))

@@ -232,13 +232,13 @@ final class LedgerRows implements AutoCloseable {
         alter type escapement.claim_answer add attribute baggage text;
         create type public.refusal as (task_id bigint, reason text, state escapement.task_state, tenant text,
           kind text, channel text, due_at timestamptz, lost_leases int, spare_tries int, limit_scope text,
-          retry_micros bigint);
+          retry_micros bigint, slot int);
         create function escapement.internal_claim_tasks(owner text, waiter text, tasks bigint[], kinds text[],
           channels text[], max_lost int) returns table (leased escapement.claim_answer, refused public.refusal)
         language sql as $$
           select case when answer = 'CLAIMED' then a end, case when answer <> 'CLAIMED' then
             (task_id, case when limit_scope is null then answer else 'LIMITED' end, state, tenant, kind, channel,
-             due_at, attempt, tries_left, limit_scope, retry_micros)::public.refusal end
+             due_at, attempt, tries_left, limit_scope, retry_micros, slot)::public.refusal end
           from escapement.claim(owner, kinds, tasks, channels, max_lost, waiter) a $$;
         do $$ declare admit constant text := pg_get_functiondef('escapement.admit'::regproc); begin
           drop function escapement.admit;

@@ -55,7 +55,7 @@ class MomentsPostgresTest {
     db.submit(ingest, request("a").issuedAt(clock.read()).dueAt(due).build());
     long task = db.number("select id from escapement.task");
     clock.set(due.minus(MICRO));
-    assertThat(claim(task)).isEqualTo(new ClaimAnswer.NotDue(task, due));
+    assertThat(((ClaimAnswer.NotDue) claim(task)).dueAt()).isEqualTo(due);
     clock.set(due);
     assertThat(claim(task)).isInstanceOf(ClaimAnswer.Claimed.class);
   }

@@ -55,6 +55,9 @@ class RolesPostgresTest {
           entry("internal_cron_warning", Set.of(READER)),
           entry("declare_schedule", Set.of(DISPATCHER)),
           entry("internal_ingest_work", Set.of(INGEST)),
+          entry("internal_read_records_ahead", Set.of(INGEST)),
+          entry("internal_record_sources", Set.of(INGEST)),
+          entry("internal_records_read", Set.of(INGEST)),
           entry("fire_schedules", Set.of(INGEST)),
           entry("set_dispatch_limit", Set.of(OPERATOR)),
           entry("clear_dispatch_limit", Set.of(OPERATOR)),
@@ -62,6 +65,7 @@ class RolesPostgresTest {
           entry("lane_tasks", Set.of(DISPATCHER)),
           entry("set_key_mode", Set.of(OPERATOR)),
           entry("internal_cancel_undecided", Set.of(OPERATOR)),
+          entry("internal_grant_topics", Set.of(OPERATOR)),
           entry("internal_lock_tasks", Set.of(OPERATOR)),
           entry("advance_keys", Set.of(INGEST, DISPATCHER)),
           entry("schedule_task", Set.of(OPERATOR)),
@@ -110,6 +114,9 @@ class RolesPostgresTest {
           entry("publish", Set.of(OPERATOR)),
           entry("internal_require_kafka_channel", Set.of(OPERATOR)),
           entry("internal_kafka_channels", Set.of(DISPATCHER)),
+          entry("internal_refuse_topic", Set.of(DISPATCHER)),
+          entry("internal_refused_topics", Set.of(DISPATCHER)),
+          entry("internal_resume_topic", Set.of(DISPATCHER)),
           entry("internal_resume_records", Set.of(DISPATCHER)),
           entry("complete", Set.of(DISPATCHER)),
           entry("fence", Set.of(DISPATCHER)),
@@ -124,6 +131,7 @@ class RolesPostgresTest {
           entry("find_tasks", WATCHERS),
           entry("status_of", WATCHERS),
           entry("internal_state", EVERYBODY),
+          entry("internal_record_target", EVERYBODY),
           entry("internal_status", EVERYBODY),
           entry("internal_task_is", EVERYBODY),
           entry("activity", WATCHERS),
@@ -456,7 +464,10 @@ class RolesPostgresTest {
                 """))
         .as("what PUBLIC may; a new function needs 'revoke all on function ... from public'")
         .containsExactlyInAnyOrder(
-            "function internal_state", "function internal_status", "function internal_task_is");
+            "function internal_state",
+            "function internal_status",
+            "function internal_task_is",
+            "function internal_record_target");
   }
 
   @Test

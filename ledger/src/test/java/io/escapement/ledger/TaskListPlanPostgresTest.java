@@ -53,7 +53,8 @@ class TaskListPlanPostgresTest {
     many.forEach((call, read) -> assertThat(read).as(call).isLessThan(2 * few.get(call)));
 
     TaskSearch search = db.reader().tasks();
-    TaskFilter rare = new TaskFilter(TaskSet.FINISHED, null, null, "/rare", null, null, null, null);
+    TaskFilter rare =
+        new TaskFilter(TaskSet.FINISHED, null, null, "/rare", null, null, null, null, null);
     sql.run("update intent set namespace = '/rare' where id = " + (10 * TASKS - 60_000 + 5));
     assertThat(search.page(rare, null, 50).tasks()).as("one search stops early").isEmpty();
     assertThat(search.pages(rare, null, 1, Integer.MAX_VALUE).tasks()).hasSize(1);

@@ -12,6 +12,7 @@ import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.Horizon;
 import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.Route;
 import io.escapement.ledger.dispatch.WorkFilter;
@@ -270,8 +271,13 @@ public final class QueueDriver {
         forHandlers += got.lease().action() == ClaimedTask.Action.RUN ? 1 : 0;
       } else if (answer instanceof ClaimAnswer.Suspect suspect) {
         foundSuspects |= suspects.add(suspect, claim.sentNanos());
-      } else if (answer instanceof ClaimAnswer.NotDue) {
+      } else if (answer instanceof ClaimAnswer.NotDue later) {
         shared.counters().notDue.increment();
+        // A claim can put a record off for less time than its hint takes.
+        mailbox.promoted(
+            List.of(
+                new Horizon.Entry(
+                    later.task(), later.tenant(), later.slot(), later.dueAt(), false)));
       }
     }
     if (!records.isEmpty()) {

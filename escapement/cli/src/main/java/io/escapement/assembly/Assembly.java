@@ -15,6 +15,7 @@ import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.Extensions;
 import io.escapement.doctor.AffectedPart;
 import io.escapement.doctor.Doctor;
+import io.escapement.doctor.IngestRules;
 import io.escapement.doctor.KafkaAccess;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
@@ -79,22 +80,33 @@ public final class Assembly {
 
   /** Creates missing topics, also those of the queues of all kinds. */
   public List<Topics.Present> createTopics(Collection<String> tenants) {
+    return createTopics(tenants, false);
+  }
+
+  /** The same, and with {@code takeOver} also if the topics belong to another ledger. */
+  public List<Topics.Present> createTopics(Collection<String> tenants, boolean takeOver) {
     Set<String> queues = new TreeSet<>(List.of(Kind.DEFAULT_QUEUE));
     Migrator.TopicNeeds needs = Migrator.topicNeeds(config.directLedger());
     queues.addAll(needs.queues());
     try (Cluster cluster = Cluster.connect(config)) {
-      return new Topics(cluster, config).create(queues, tenants, needs.maxPayloadBytes());
+      Topics creator = new Topics(cluster, config);
+      creator.claim(Migrator.settings(config.directLedger()), takeOver);
+      return creator.create(queues, tenants, needs.maxPayloadBytes());
     }
   }
 
   /** If this assembly has started a dispatcher, ingest passes due tasks directly to it. */
   public Part startIngest() {
+    Optional<String> fault = IngestRules.holdTopicsFault(config);
+    if (fault.isPresent()) {
+      throw new ConfigException(fault.get());
+    }
     IngestConfig ingestConfig =
         validated(
             () ->
                 IngestConfig.of(topics)
                     .withBatchRecords(config.number(Key.INGEST_BATCH))
-                    .withHoldTopics(holdTopics()));
+                    .withHoldTopics(Set.copyOf(config.names(Key.INGEST_HOLD_TOPICS))));
     Topics.require(config, List.of(topics.requests()));
     IngestLedger ledger = new IngestLedger(config.ledger());
     ledger.announceTo(localHints);
@@ -123,20 +135,6 @@ public final class Assembly {
       ledger.close();
       throw e instanceof IngestException && Cluster.isOutage(e) ? kafkaAway(e) : e;
     }
-  }
-
-  private Set<String> holdTopics() {
-    Set<String> hold = new TreeSet<>(config.names(Key.INGEST_HOLD_TOPICS));
-    String tenants = topics.tenantRequests("");
-    for (String topic : hold) {
-      if (!topic.equals(topics.requests()) && !topic.startsWith(tenants)) {
-        throw new ConfigException(
-            "%s contains '%s', which is not a requests topic; use %s or topics that begin with %s"
-                .formatted(
-                    config.describe(Key.INGEST_HOLD_TOPICS), topic, topics.requests(), tenants));
-      }
-    }
-    return hold;
   }
 
   private Optional<CommandConsumer> openCommands() {

@@ -1,6 +1,7 @@
 package io.escapement.cli;
 
 import io.escapement.assembly.Assembly;
+import io.escapement.assembly.CommandFailure;
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
@@ -31,19 +32,30 @@ final class MigrateCommand extends ConfiguredCommand {
               + " to the tenant, so Kafka ACLs can control who may send them.")
   private List<String> tenants = List.of();
 
+  @Option(
+      names = "--take-over-topics",
+      description =
+          "Claim the topics although they belong to another ledger. Stop that ledger's servers first."
+              + " This ledger then decides all records that the topics still have and that it does not know.")
+  private boolean takeOver;
+
   MigrateCommand() {
     super(Group.LEDGER, Group.KAFKA, Group.TOPICS, Group.RELAY);
   }
 
   @Override
   public Integer call() {
+    if (skipTopics && takeOver) {
+      throw CommandFailure.usageError(
+          "give only one of --skip-topics and --take-over-topics", null);
+    }
     Assembly assembly = new Assembly(config());
     LedgerConfig ledger = assembly.config().directLedger();
     Migrator.Result result = Migrator.run(ledger, assembly.config().text(Key.RELAY_SLOT));
     print(describe(result, ledger));
     result.repairs().forEach(this::print);
     if (!skipTopics) {
-      assembly.createTopics(tenants).forEach(topic -> print(describe(topic)));
+      assembly.createTopics(tenants, takeOver).forEach(topic -> print(describe(topic)));
     }
     return DONE;
   }

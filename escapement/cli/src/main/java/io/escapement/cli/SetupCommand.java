@@ -74,6 +74,14 @@ final class SetupCommand extends ConfiguredCommand {
       description = "Create the ACLs that the application needs, for this principal.")
   private @Nullable String principal;
 
+  @Option(
+      names = "--topic",
+      paramLabel = "TOPIC",
+      description =
+          "Let the application publish records to this topic, or to a prefix followed by *. Producers"
+              + " of delayed records may then use it too. Can be repeated.")
+  private List<String> topics = List.of();
+
   SetupCommand() {
     super(Group.LEDGER, Group.KAFKA, Group.TOPICS, Group.RELAY);
   }
@@ -113,7 +121,13 @@ final class SetupCommand extends ConfiguredCommand {
     if (principal != null && !principal.matches("\\w+:\\P{Cc}+")) {
       throw new ConfigException("--kafka-principal needs a type and a name; write User:NAME");
     }
-    return new ApplicationSetup(name, user, withServer);
+    for (String topic : topics) {
+      if (!topic.matches("[A-Za-z0-9._-]{1,249}\\*?") || config().topics().owns(topic)) {
+        throw new ConfigException(
+            "--topic needs the name of a topic of your own, or a prefix followed by *, such as 'orders.*'");
+      }
+    }
+    return new ApplicationSetup(name, user, withServer, topics);
   }
 
   private String run(Config config, ApplicationSetup setup, ApplicationSetup.State state) {
@@ -131,12 +145,24 @@ final class SetupCommand extends ConfiguredCommand {
       result.repairs().forEach(this::progress);
       progress("login " + setup.login() + (state.login() ? ": set up" : ": created"));
       Migrator.TopicNeeds needs = Migrator.topicNeeds(ledger);
-      new Topics(cluster, config)
+      Topics creator = new Topics(cluster, config);
+      creator.claim(Migrator.settings(ledger), false);
+      creator
           .create(queues(setup, needs), List.of(), needs.maxPayloadBytes())
           .forEach(topic -> progress(MigrateCommand.describe(topic)));
+      Set<String> existing = topics.isEmpty() ? Set.of() : cluster.topics();
+      for (String topic : topics) {
+        boolean missing = !topic.endsWith("*") && !existing.contains(topic);
+        progress(
+            "topic "
+                + topic
+                + ": allowed"
+                + (missing ? "; create it, its records wait until then" : ""));
+      }
       if (principal != null) {
         progress(
-            cluster.createAcls(new ApplicationAcls(config, principal, withServer).bindings())
+            cluster.createAcls(
+                    new ApplicationAcls(config, principal, withServer, topics).bindings())
                 ? "ACLs of " + principal + ": set up"
                 : "ACLs: none created, because Kafka has no authorizer");
       }
@@ -200,7 +226,8 @@ final class SetupCommand extends ConfiguredCommand {
     if (principal == null) {
       commands.add("If Kafka has ACLs, --kafka-principal adds their commands.");
     } else {
-      for (String arguments : new ApplicationAcls(config, principal, withServer).arguments()) {
+      for (String arguments :
+          new ApplicationAcls(config, principal, withServer, topics).arguments()) {
         commands.add("kafka-acls.sh --bootstrap-server " + servers + " " + arguments);
       }
     }

@@ -45,7 +45,8 @@ final class TaskPages {
         form.text("id").isEmpty() ? form.optionalExact("id") : form.text("id"),
         form.optionalExact("key"),
         form.optionalExact("channel"),
-        form.optionalExact("failure"));
+        form.optionalExact("failure"),
+        form.optionalExact("topic"));
   }
 
   Page list(Form form) throws HttpError {

@@ -2,6 +2,7 @@ package io.escapement.e2e.production;
 
 import static io.escapement.e2e.production.PostgresServer.DATABASE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.escapement.e2e.CloseAll;
@@ -46,6 +47,7 @@ class RandomFaultsCrashTest {
   private Installation installation;
   private Fleet fleet;
   private Trial trial;
+  private RecordLoad records;
 
   @BeforeEach
   void install(@TempDir Path data) throws Exception {
@@ -66,14 +68,22 @@ class RandomFaultsCrashTest {
     installation = new Installation("random", broker, null, data, logs);
     installation.useRecordedClasses();
     installation.setUp();
+    records = new RecordLoad(broker.client("shop"), installation.topics(), seed);
+    installation
+        .database()
+        .primary()
+        .psql(
+            DATABASE,
+            "select escapement.define_kafka_channel('kafka', '{%s}')".formatted(RecordLoad.TARGET));
     fleet = new Fleet(installation, "--without=views,console");
     fleet.startServers();
     trial = new Trial(installation, "random", seed);
+    trial.load().add(records::send);
   }
 
   @AfterEach
   void stop() throws Exception {
-    CloseAll.of(trial, fleet, installation, broker);
+    CloseAll.of(trial, records, fleet, installation, broker);
   }
 
   @Test
@@ -87,11 +97,13 @@ class RandomFaultsCrashTest {
       }
     }
     assertThat(trial.tally().copies()).as("copies of events").isZero();
+    awaitRecords();
     // The only broker can lose a transaction's marker. The relay then sends copies, marked as such.
     for (int round = 0; round < ROUNDS; round++) {
       survive(Fault.RESTART_THE_BROKER);
     }
     finishSomeWork();
+    awaitRecords();
     installation.assertAuditFindsNothing();
     fleet.stop();
     OrderTally tally = trial.tally();
@@ -114,6 +126,10 @@ class RandomFaultsCrashTest {
     fleet.awaitReady();
     trial.drain();
     trial.note("recovered from " + fault);
+  }
+
+  private void awaitRecords() {
+    await().pollInSameThread().untilAsserted(() -> assertThat(records.violations()).isEmpty());
   }
 
   private void finishSomeWork() throws InterruptedException {
@@ -168,5 +184,6 @@ class RandomFaultsCrashTest {
     assertThat(trial.tally().violations())
         .containsExactlyInAnyOrder(
             ids.get(0) + ": 2 effects instead of 1", ids.get(1) + ": 0 effects instead of 1");
+    assertThat(records.violations(records.forged())).hasSize(3);
   }
 }

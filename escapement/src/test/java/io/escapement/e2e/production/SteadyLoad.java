@@ -15,6 +15,7 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -57,6 +58,7 @@ final class SteadyLoad implements AutoCloseable {
   private final Queue<ShopOrder> issued = new ConcurrentLinkedQueue<>();
   private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
   private final Queue<Exception> unexpected = new ConcurrentLinkedQueue<>();
+  private final List<Runnable> ways = new ArrayList<>(List.of(this::send, this::enqueue));
   private @Nullable ScheduledExecutorService senders;
   private volatile @Nullable Connection connection;
 
@@ -74,10 +76,15 @@ final class SteadyLoad implements AutoCloseable {
     return tenant;
   }
 
+  /** Calls another sender as often as each of its own. */
+  void add(Runnable sender) {
+    ways.add(sender);
+  }
+
   /** Starts, or goes on after {@link #stop}. */
   void start() {
-    senders = Executors.newScheduledThreadPool(2, Thread.ofPlatform().daemon().factory());
-    for (Runnable sender : List.<Runnable>of(this::send, this::enqueue)) {
+    senders = Executors.newScheduledThreadPool(ways.size(), Thread.ofPlatform().daemon().factory());
+    for (Runnable sender : ways) {
       AtomicLong lastNanos = new AtomicLong(System.nanoTime() - MIN_GAP_NANOS);
       var unused =
           senders.scheduleAtFixedRate(

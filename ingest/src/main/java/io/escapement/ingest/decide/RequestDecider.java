@@ -61,7 +61,7 @@ public final class RequestDecider implements Decider {
     for (PartitionBatch part : batch) {
       int index = positions.size();
       positions.add(part.advance());
-      if (part.partition().topic().equals(topics.delayed())) {
+      if (topics.hasDelayedRecords(part.partition().topic())) {
         DelayedReader delayed =
             new DelayedReader(topics, reader.maxPayloadBytes(), InstantSource.system());
         part.records().forEach(record -> submissions.add(delayed.read(record, index)));

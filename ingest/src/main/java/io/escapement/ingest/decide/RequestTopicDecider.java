@@ -18,10 +18,10 @@ public final class RequestTopicDecider implements Decider {
 
   private final Decider requests;
   private final Decider commands;
-  private final String delayedTopic;
+  private final TopicNames topics;
 
   public RequestTopicDecider(IngestLedger ledger, TopicNames topics, IngestStats stats) {
-    this.delayedTopic = topics.delayed();
+    this.topics = topics;
     this.requests = new RequestDecider(ledger, topics, stats);
     this.commands =
         CommandDecider.ofApplications(
@@ -42,7 +42,7 @@ public final class RequestTopicDecider implements Decider {
 
   /** The content of a delayed record is the user's, whatever it looks like. */
   private boolean isCommand(ConsumerRecord<byte[], byte[]> record) {
-    return RequestReader.isCommand(record) && !record.topic().equals(delayedTopic);
+    return RequestReader.isCommand(record) && !topics.hasDelayedRecords(record.topic());
   }
 
   private BatchResult decideInOrder(List<PartitionBatch> batch, int maxPayloadBytes)

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -107,6 +108,35 @@ public final class TopicLookup {
             (partition, end) ->
                 ends.offsets().put(Objects.requireNonNull(present.get(partition)), end));
     return ends;
+  }
+
+  /**
+   * The first offset of each partition of a topic, or 0 without a leader. Empty if it is missing.
+   */
+  public Map<PartitionKey, Long> starts(String name) {
+    TopicDescription topic =
+        get(
+            Objects.requireNonNull(
+                admin
+                    .describeTopics(
+                        List.of(name), new DescribeTopicsOptions().timeoutMs(limitMillis))
+                    .topicNameValues()
+                    .get(name)));
+    if (topic == null) {
+      return Map.of();
+    }
+    Map<TopicPartition, Long> starts =
+        offsets(
+            topic.partitions().stream()
+                .filter(one -> one.leader() != null)
+                .map(one -> new TopicPartition(name, one.partition()))
+                .toList(),
+            OffsetSpec.earliest());
+    return topic.partitions().stream()
+        .collect(
+            Collectors.toMap(
+                one -> new PartitionKey(name, idOf(topic), one.partition()),
+                one -> starts.getOrDefault(new TopicPartition(name, one.partition()), 0L)));
   }
 
   private static UUID idOf(TopicDescription topic) {

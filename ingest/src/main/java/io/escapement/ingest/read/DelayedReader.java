@@ -19,11 +19,19 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a plain record of the delayed topic as a request for a Kafka channel. Its offset is its
- * identity, and its key is the subject by which later records replace or cancel it. Never throws.
+ * Reads a plain record of a delayed topic as a request for a Kafka channel. Its offset is its
+ * identity. Its subject, by which later records replace or cancel it, is its {@code escapement-id}
+ * on the topic "later", and its key on the topic "delayed". Never throws.
  */
 public final class DelayedReader {
+  /** Larger values are dropped while they are read. Those up to this size can be dead letters. */
+  static final int MAX_KEPT_BYTES = 1 << 20;
+
   private static final String HASHED = "sha256:";
+
+  /** The ledger's search knows this form. */
+  private static final String OF_ID = RecordJson.ID_HEADER + ":";
+
   private static final Duration OLDEST = Duration.ofDays(6);
   private static final Duration NEWEST = Duration.ofMinutes(1);
 
@@ -39,47 +47,55 @@ public final class DelayedReader {
 
   /** {@code partition} is the index of the partition's position in the batch. */
   public Submission read(ConsumerRecord<byte[], byte[]> record, int partition) {
-    // The consumer replaces an oversized value with null, which must not count as a cancellation.
-    if (record.value() == null && record.serializedValueSize() > 0) {
-      return oversize(record, partition, "value", record.serializedValueSize(), maxPayloadBytes);
-    }
-    if (record.key() == null && record.serializedKeySize() > 0) {
-      return oversize(
-          record, partition, "key", record.serializedKeySize(), RecordEnvelope.MAX_BYTES);
-    }
-    try {
-      Submission.Request request = request(record, partition);
-      int bytes = request.value().length;
-      return bytes > maxPayloadBytes
-          ? oversize(record, partition, "record as JSON", bytes, maxPayloadBytes)
-          : request;
-    } catch (InvalidAttribute e) {
-      return refused(record, partition, Decision.INVALID, e.reason());
-    } catch (RuntimeException e) {
-      return refused(
-          record, partition, Decision.INVALID, "record: " + WireText.shorten(e.toString()));
-    }
-  }
-
-  private Submission.Request request(ConsumerRecord<byte[], byte[]> record, int partition)
-      throws InvalidAttribute {
-    SchedulingHeaders headers = new SchedulingHeaders(record.headers());
     Instant now = clock.instant();
-    Instant sent = record.timestamp() < 0 ? now : Instant.ofEpochMilli(record.timestamp());
+    Instant stamped = record.timestamp() < 0 ? now : Instant.ofEpochMilli(record.timestamp());
+    DeadLetterHeaders letter = new DeadLetterHeaders(record.headers(), stamped);
     // A forwarded record can have any timestamp, and the ledger refuses distant ones.
     Instant issued =
-        sent.isAfter(now.plus(NEWEST)) ? now : Collections.max(List.of(sent, now.minus(OLDEST)));
-    String subject = subject(record.key());
-    byte[] data = new byte[0];
-    Instant due = null;
-    if (record.value() != null) {
-      data = headers.target(record.value(), topics).write();
-      due = Collections.min(List.of(headers.due(sent), issued.plus(Limits.FURTHEST_DUE)));
-    } else if (subject == null) {
-      throw new InvalidAttribute("key", "missing; a null value cancels the record with its key");
+        stamped.isAfter(now.plus(NEWEST))
+            ? now
+            : Collections.max(List.of(stamped, now.minus(OLDEST)));
+    Decision decision = Decision.OVERSIZE;
+    String reason;
+    // The consumer replaces what is too large with null, which has a meaning of its own.
+    if (record.serializedValueSize() > maxPayloadBytes
+        || isDropped(record.value(), record.serializedValueSize())) {
+      reason = oversize("value", record.serializedValueSize(), maxPayloadBytes);
+    } else if (isDropped(record.key(), record.serializedKeySize())) {
+      reason = oversize("key", record.serializedKeySize(), RecordEnvelope.MAX_BYTES);
     } else {
-      headers.requireCancellation();
+      try {
+        Submission.Request request = request(record, partition, letter, issued);
+        if (request.value().length <= maxPayloadBytes) {
+          return request;
+        }
+        reason = oversize("record as JSON", request.value().length, maxPayloadBytes);
+      } catch (InvalidAttribute e) {
+        decision = Decision.INVALID;
+        reason = e.reason();
+      } catch (RuntimeException e) {
+        decision = Decision.INVALID;
+        reason = "record: " + WireText.shorten(e.toString());
+      }
     }
+    return refused(record, partition, letter, decision, reason);
+  }
+
+  private Submission.Request request(
+      ConsumerRecord<byte[], byte[]> record,
+      int partition,
+      DeadLetterHeaders letter,
+      Instant issued)
+      throws InvalidAttribute {
+    if (letter.lacksValue(record)) {
+      throw new InvalidAttribute(
+          DeadLetterHeaders.WITHHELD,
+          "this dead letter has lost its value; send the original again");
+    }
+    boolean later = record.topic().equals(topics.later());
+    SchedulingHeaders headers = new SchedulingHeaders(letter.original(), later);
+    Meaning meaning = later ? ofLater(record, headers) : ofDelayed(record, headers);
+    RecordJson target = meaning.target();
     return new Submission.Request(
         partition,
         record.offset(),
@@ -87,15 +103,52 @@ public final class DelayedReader {
         id(record),
         headers.tenant(),
         headers.channel(),
-        subject,
+        meaning.subject(),
         issued,
-        due,
+        target == null
+            ? null
+            : Collections.min(
+                List.of(headers.due(letter.sent()), issued.plus(Limits.FURTHEST_DUE))),
         null,
         null,
         RecordJson.DELAYED_CONTENT_TYPE,
-        data,
-        CloudEventReader.envelope(record),
+        target == null ? new byte[0] : target.write(),
+        letter.envelope(record.key(), false),
         Map.of());
+  }
+
+  /** Without a target, it is a cancellation. */
+  private record Meaning(@Nullable String subject, @Nullable RecordJson target) {}
+
+  private Meaning ofLater(ConsumerRecord<byte[], byte[]> record, SchedulingHeaders headers)
+      throws InvalidAttribute {
+    String topic = headers.topic(topics);
+    byte[] id = headers.id();
+    String scope = OF_ID + topic + "/";
+    return new Meaning(
+        id == null ? null : scope + text(id, Limits.SUBJECT_BYTES - scope.length()),
+        headers.isSet(HeaderNames.CANCEL)
+            ? null
+            : headers.target(topic, record.key(), record.value()));
+  }
+
+  private Meaning ofDelayed(ConsumerRecord<byte[], byte[]> record, SchedulingHeaders headers)
+      throws InvalidAttribute {
+    byte[] key = record.key();
+    // Some producers send an empty key for none, and their records must not replace each other.
+    String subject = key == null || key.length == 0 ? null : text(key, Limits.SUBJECT_BYTES);
+    boolean tombstone = headers.isSet(HeaderNames.TOMBSTONE);
+    if (record.value() != null) {
+      return new Meaning(
+          subject,
+          headers.target(headers.topic(topics), headers.key(), tombstone ? null : record.value()));
+    } else if (subject == null) {
+      throw new InvalidAttribute("key", "missing; a null value cancels the record with its key");
+    } else if (tombstone) {
+      throw new InvalidAttribute(
+          HeaderNames.TOMBSTONE, "true needs a value; send any, or remove this header to cancel");
+    }
+    return new Meaning(subject, null);
   }
 
   /** With the timestamp, because offsets repeat when the topic is created again. */
@@ -103,36 +156,41 @@ public final class DelayedReader {
     return record.partition() + "-" + record.offset() + "-" + record.timestamp();
   }
 
-  /** Some producers send an empty key for none, and their records must not replace each other. */
-  private static @Nullable String subject(byte @Nullable [] key) {
-    if (key == null || key.length == 0) {
-      return null;
-    }
-    String text = WireText.decode(key);
+  /** Bytes as a part of a subject. Different bytes give different texts. */
+  private static String text(byte[] bytes, int maxBytes) {
+    String text = WireText.decode(bytes);
     if (text != null
         && !text.startsWith(HASHED)
-        && WireText.problem(text, Limits.SUBJECT_BYTES) == null) {
+        && !text.startsWith(OF_ID)
+        && WireText.problem(text, maxBytes) == null) {
       return text;
     }
     try {
-      return HASHED + HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(key));
+      return HASHED + HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException(e);
     }
   }
 
-  private static Submission oversize(
-      ConsumerRecord<byte[], byte[]> record, int partition, String what, int bytes, int limit) {
-    return refused(
-        record,
-        partition,
-        Decision.OVERSIZE,
-        what + ": " + bytes + " bytes, the limit is " + limit + " bytes");
+  private static boolean isDropped(byte @Nullable [] bytes, int size) {
+    return bytes == null && size > 0;
+  }
+
+  private static String oversize(String what, int bytes, int limit) {
+    return what + ": " + bytes + " bytes, the limit is " + limit + " bytes";
   }
 
   @SuppressWarnings("NullAway") // NullAway misses that the value is nullable.
   private static Submission refused(
-      ConsumerRecord<byte[], byte[]> record, int partition, Decision decision, String reason) {
+      ConsumerRecord<byte[], byte[]> record,
+      int partition,
+      DeadLetterHeaders letter,
+      Decision decision,
+      String reason) {
+    boolean incomplete =
+        letter.lacksValue(record)
+            || isDropped(record.value(), record.serializedValueSize())
+            || isDropped(record.key(), record.serializedKeySize());
     return new Submission.Refused(
         partition,
         record.offset(),
@@ -142,7 +200,7 @@ public final class DelayedReader {
         id(record),
         null,
         RecordJson.DEFAULT_CHANNEL,
-        decision == Decision.INVALID ? record.value() : null,
-        CloudEventReader.envelope(record));
+        incomplete ? null : record.value(),
+        letter.envelope(record.key(), incomplete));
   }
 }

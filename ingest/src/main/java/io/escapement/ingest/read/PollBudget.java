@@ -1,5 +1,6 @@
 package io.escapement.ingest.read;
 
+import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.RecordEnvelope;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.errors.SerializationException;
@@ -23,8 +24,13 @@ public final class PollBudget implements Deserializer<byte[]> {
 
   private static final long BYTES = 16 << 20;
 
+  private final TopicNames topics;
   private long used;
   private int maxValueBytes;
+
+  public PollBudget(TopicNames topics) {
+    this.topics = topics;
+  }
 
   /** Must be called before each poll. */
   public void begin(int maxPayloadBytes) {
@@ -43,7 +49,9 @@ public final class PollBudget implements Deserializer<byte[]> {
       byte @Nullable [] content = header.value();
       used += header.key().length() + (content == null ? 0 : content.length);
     }
-    return take(value, maxValueBytes);
+    // An oversized delayed record becomes a dead letter.
+    int kept = topics.hasDelayedRecords(topic) ? DelayedReader.MAX_KEPT_BYTES : 0;
+    return take(value, Math.max(kept, maxValueBytes));
   }
 
   /** Reads a key. One that would not fit into a dead letter is dropped. */

@@ -2,7 +2,8 @@ package io.escapement.ingest.read;
 
 import io.escapement.event.JsonEvent;
 import io.escapement.event.MalformedEventException;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -20,22 +21,27 @@ final class SpringHeaders {
 
   /** The names of the headers that Spring has written as JSON. */
   static Set<String> asJson(Headers headers) {
+    return types(headers).keySet();
+  }
+
+  /** The Java types of those headers, by their names. */
+  static Map<String, String> types(Headers headers) {
     Header types = headers.lastHeader(TYPES);
     if (types == null || types.value() == null) {
-      return Set.of();
+      return Map.of();
     }
-    Set<String> names = new HashSet<>();
+    Map<String, String> byName = new HashMap<>();
     try {
       JsonEvent.forEachMember(
           types.value(),
           member -> {
             if (!String.class.getName().equals(member.text())) {
-              names.add(member.name());
+              byName.put(member.name(), String.valueOf(member.text()));
             }
           });
-      return names;
+      return byName;
     } catch (MalformedEventException e) {
-      return Set.of();
+      return Map.of();
     }
   }
 

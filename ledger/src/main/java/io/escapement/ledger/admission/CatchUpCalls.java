@@ -5,6 +5,7 @@ import io.escapement.ledger.Sql;
 import io.escapement.ledger.admission.CommandRecord.Command;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,13 @@ public final class CatchUpCalls {
    * @param clock the database's time
    */
   public record PartitionBehind(
-      String topic, UUID topicId, int partition, long readTo, boolean defers, Instant clock) {
+      String topic,
+      UUID topicId,
+      int partition,
+      long readTo,
+      boolean held,
+      boolean defers,
+      Instant clock) {
 
     public PartitionKey key() {
       return new PartitionKey(topic, topicId, partition);
@@ -37,6 +44,14 @@ public final class CatchUpCalls {
    */
   public record PromotedTasks(long tasks, boolean more) {}
 
+  /**
+   * A topic of delayed records.
+   *
+   * @param checkAt when the ledger needs to know how far it is read; null if it does not
+   * @param clock the database's time
+   */
+  public record RecordSource(String topic, @Nullable Instant checkAt, Instant clock) {}
+
   private final Sql sql;
 
   CatchUpCalls(Sql sql) {
@@ -46,7 +61,7 @@ public final class CatchUpCalls {
   public List<PartitionBehind> partitionsBehind() {
     return sql.list(
         PartitionBehind.class,
-        "select topic, topic_id, partition, read_to, defers, clock from escapement.partitions_behind()");
+        "select topic, topic_id, partition, read_to, held, defers, clock from escapement.partitions_behind()");
   }
 
   /**
@@ -87,6 +102,48 @@ public final class CatchUpCalls {
         Sql.array("bytea", commands.stream().map(Command::value).toList()),
         Sql.array("bytea", commands.stream().map(c -> c.envelope().encode()).toList()),
         Sql.array("int8", commands.stream().map(c -> IngestLedger.micros(c.issuedAt())).toList()));
+  }
+
+  /** The same for a topic of delayed records. {@code withIds} may cancel or replace others. */
+  public void readRecordsAhead(PositionAdvance range, List<Submission.Request> withIds) {
+    if (!withIds.isEmpty()) {
+      sql.one(
+          String.class,
+          "select escapement.internal_read_records_ahead(?, ?, ?, ?, ?, ?, ?, ?, ?)::text",
+          range.partition().topicId(),
+          range.partition().partition(),
+          Sql.array("int8", withIds.stream().map(Submission.Request::offset).toList()),
+          Sql.array("text", withIds.stream().map(Submission.Request::namespace).toList()),
+          Sql.array("text", withIds.stream().map(Submission.Request::id).toList()),
+          Sql.array("text", withIds.stream().map(Submission.Request::tenant).toList()),
+          Sql.array("text", withIds.stream().map(Submission.Request::kind).toList()),
+          Sql.array("text", withIds.stream().map(Submission.Request::subject).toList()),
+          Sql.array(
+              "int8", withIds.stream().map(one -> IngestLedger.micros(one.issuedAt())).toList()));
+    }
+    readAhead(range, null, List.of());
+  }
+
+  public List<RecordSource> recordSources() {
+    return sql.list(RecordSource.class, "select * from escapement.internal_record_sources()");
+  }
+
+  /**
+   * Returns whether ingest has reached some end offsets of a topic. If so, its records that were
+   * due by {@code at} can be published.
+   *
+   * @param ends read at the time {@code at} or later
+   */
+  public boolean recordsRead(String topic, Map<PartitionKey, Long> ends, Instant at) {
+    List<PartitionKey> keys = List.copyOf(ends.keySet());
+    return sql.one(
+        Boolean.class,
+        "select escapement.internal_records_read(?, ?::uuid, ?, ?, ?)",
+        topic,
+        keys.isEmpty() ? null : keys.getFirst().topicId(),
+        Sql.array("int4", keys.stream().map(PartitionKey::partition).toList()),
+        Sql.array("int8", keys.stream().map(ends::get).toList()),
+        at);
   }
 
   /** Gives a due time and a hint to the tasks that have become the first of their keys. */

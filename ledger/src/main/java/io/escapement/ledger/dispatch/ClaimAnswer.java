@@ -18,7 +18,7 @@ public sealed interface ClaimAnswer {
   }
 
   /** Not due yet, by the database's clock. */
-  record NotDue(long task, Instant dueAt) implements ClaimAnswer {}
+  record NotDue(long task, Instant dueAt, String tenant, int slot) implements ClaimAnswer {}
 
   /** Its queue, kind, channel or tenant is paused. */
   record Paused(long task) implements ClaimAnswer {}

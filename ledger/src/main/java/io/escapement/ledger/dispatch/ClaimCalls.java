@@ -31,7 +31,8 @@ public final class ClaimCalls {
       @Nullable Integer lostLeases,
       @Nullable Boolean lastChance,
       ClaimAnswer.Limited.@Nullable Scope scope,
-      @Nullable Duration retry) {}
+      @Nullable Duration retry,
+      @Nullable Integer slot) {}
 
   private record TaskRow(@Nullable ClaimedTask lease, @Nullable Refusal refusal) {}
 
@@ -59,7 +60,7 @@ public final class ClaimCalls {
           LEASE,
           attributes("refused", "task_id reason state tenant kind channel due_at lost_leases"),
           "(refused).spare_tries = 0",
-          attributes("refused", "limit_scope retry_micros"));
+          attributes("refused", "limit_scope retry_micros slot"));
 
   private static final String CLAIM_TASKS =
       "select " + TASK_ROW + " from escapement.internal_claim_tasks(?, nullif(?, ''), ?, ?, ?, ?)";
@@ -197,7 +198,12 @@ public final class ClaimCalls {
     Refusal row = Objects.requireNonNull(refusal);
     long task = row.task();
     return switch (row.reason()) {
-      case "NOT_DUE" -> new ClaimAnswer.NotDue(task, Objects.requireNonNull(row.dueAt()));
+      case "NOT_DUE" ->
+          new ClaimAnswer.NotDue(
+              task,
+              Objects.requireNonNull(row.dueAt()),
+              Objects.requireNonNull(row.tenant()),
+              Objects.requireNonNull(row.slot()));
       case "SETTLED" -> new ClaimAnswer.NotRun(task, Objects.requireNonNull(row.state()));
       case "SUSPECT" ->
           new ClaimAnswer.Suspect(

@@ -134,7 +134,9 @@ public class OperatorLedger extends ReadLedger {
     Map<Long, TaskChange.Answer> answers =
         sql.transaction("change tasks", connection -> change(connection, change, attempts, by));
     TaskChange.Answer forgotten = new TaskChange.Answer(Result.CHANGED, null);
-    return seen.stream().map(task -> answers.getOrDefault(task.task(), forgotten)).toList();
+    return seen.stream()
+        .map(task -> TaskChange.explained(answers.getOrDefault(task.task(), forgotten), task))
+        .toList();
   }
 
   private static Map<Long, TaskChange.Answer> change(
@@ -208,13 +210,14 @@ public class OperatorLedger extends ReadLedger {
           call(
                   Long.class,
                   by,
-                  "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?)",
+                  "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?, ?)",
                   filter.kind(),
                   filter.tenant(),
                   filter.source(),
                   filter.idPrefix(),
                   filter.key(),
-                  by.reason())
+                  by.reason(),
+                  filter.topic())
               .getFirst();
       total += found;
       // A full batch cancels fewer if ingest has decided some meanwhile, so repeat above half.
@@ -225,6 +228,7 @@ public class OperatorLedger extends ReadLedger {
   private static Result resultOf(String answer) {
     return switch (answer) {
       case "CANCELLED", "CANCELLED_UNSTARTED" -> Result.CANCELLED;
+      case "TOO_LATE" -> Result.DISMISSED;
       case "REQUESTED" -> Result.CANCEL_REQUESTED;
       case "RESCHEDULED" -> Result.DUE_NOW;
       case "REDRIVEN" -> Result.RETRIED;

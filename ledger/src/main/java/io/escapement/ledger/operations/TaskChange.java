@@ -15,9 +15,13 @@ public enum TaskChange {
   public enum Result {
     CANCELLED(true, "cancelled"),
     CANCEL_REQUESTED(true, "cancellation requested; an attempt is running or may have succeeded"),
+    DISMISSED(true, "cancelled; the record stays failed, and can't be retried"),
     DUE_NOW(true, "due now"),
     RETRIED(true, "queued for retry"),
     COPIED(true, "queued for retry as a new task"),
+    RECORD_COPIED(
+        true,
+        "queued for retry as a new task; it arrives after the later records of its key that are already published"),
     ALREADY_COPIED(false, "not changed: already retried as a new task"),
     NOT_COPIED(
         false,
@@ -57,11 +61,28 @@ public enum TaskChange {
     ListedStatus status = task.status();
     return switch (this) {
       case CANCEL ->
-          !status.isFinished() && status != ListedStatus.PARKED && !task.cancelRequested();
+          (isFailedRecord(task) || !status.isFinished())
+              && status != ListedStatus.PARKED
+              && !task.cancelRequested();
       case RUN_NOW -> status == ListedStatus.SCHEDULED || status == ListedStatus.RETRYING;
       case RETRY ->
           status == ListedStatus.QUARANTINED
               || (status == ListedStatus.FAILED && task.copyId() == null);
     };
+  }
+
+  /** Such a record is a problem until it is retried or cancelled. */
+  private static boolean isFailedRecord(TaskSummary task) {
+    return task.status() == ListedStatus.FAILED && task.topic() != null && task.copyId() == null;
+  }
+
+  /** The answer as it applies to a task. */
+  public static Answer explained(Answer answer, TaskSummary task) {
+    if (answer.result() == Result.DISMISSED && !isFailedRecord(task)) {
+      return new Answer(Result.CHANGED, null);
+    }
+    return answer.result() == Result.COPIED && task.targetKey() != null
+        ? new Answer(Result.RECORD_COPIED, answer.copy())
+        : answer;
   }
 }

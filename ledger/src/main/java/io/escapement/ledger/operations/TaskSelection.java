@@ -57,7 +57,9 @@ public final class TaskSelection {
 
   private static boolean hasOrder(TaskChange change, TaskSummary task) {
     return change.appliesTo(task)
-        && task.key() != null
-        && (change == TaskChange.CANCEL || task.status() == ListedStatus.FAILED);
+        && (change == TaskChange.CANCEL
+            ? task.key() != null
+            : task.status() == ListedStatus.FAILED
+                && (task.key() != null || task.targetKey() != null));
   }
 }

@@ -19,7 +19,7 @@ public final class TaskSearch {
       """
       s.task, s.namespace, s.event_id, s.tenant, s.kind, s.channel, s.queue, s.key, s.status,
         s.attempt, s.at, s.accepted_at, s.cancel_requested, s.outcome, s.detail, s.copy_id,
-      s.has_followers""";
+      s.has_followers, s.topic, s.target_key""";
 
   private record Found(List<Long> tasks, @Nullable String next) {}
 
@@ -104,7 +104,7 @@ public final class TaskSearch {
             """
             select tasks, next_page from escapement.find_tasks(p_state => ?, p_kind => ?,
               p_tenant => ?, p_source => ?, p_id_prefix => ?, p_key => ?, p_channel => ?,
-              p_failure => ?, p_after => ?, p_limit => ?)""",
+              p_failure => ?, p_after => ?, p_limit => ?, p_topic => ?)""",
             filter.state().word(),
             filter.kind(),
             filter.tenant(),
@@ -114,7 +114,8 @@ public final class TaskSearch {
             filter.channel(),
             filter.failure(),
             after,
-            limit)
+            limit,
+            filter.topic())
         .get(0);
   }
 }

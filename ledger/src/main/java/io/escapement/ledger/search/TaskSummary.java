@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param outcome of its latest finished attempt
  * @param detail the first line of what that attempt reported
  * @param copyId the id under which a failed task was retried
+ * @param topic the target topic of a record; null for other tasks
+ * @param targetKey the key with which a record is published
  */
 public record TaskSummary(
     long task,
@@ -31,4 +33,6 @@ public record TaskSummary(
     @Nullable String outcome,
     @Nullable String detail,
     @Nullable String copyId,
-    boolean hasFollowers) {}
+    boolean hasFollowers,
+    @Nullable String topic,
+    @Nullable String targetKey) {}

@@ -153,9 +153,10 @@ begin
       ('kinds.key_group', 'kinds of one group share their keys; null without a key mode'),
       ('kinds.max_wait_millis', 'how long replacements can put off a task; null: without limit'),
       ('settings.publishes', 'whether a Kafka channel is defined'),
+      ('settings.has_decided', 'whether a request or a command was ever decided'),
       ('kinds.topics', 'only of a Kafka channel: the topics that it may write'),
       ('blocked_keys.tenant', 'the tenant of the key'),
-      ('blocked_keys.key', 'the subject of its requests'),
+      ('blocked_keys.key', 'the subject of its requests, or the target key of its records'),
       ('blocked_keys.kind', 'the kind of its first task'),
       ('blocked_keys.channel', 'the channel of its first task'),
       ('blocked_keys.task', 'its first task, which the others wait for'),
@@ -190,6 +191,8 @@ begin
       ('schedules.skipped', 'how many occurrences were skipped for an overlap, or dropped as missed'),
       ('schedules.missed_at', 'the latest occurrence that the policy NONE has dropped'),
       ('task_summaries.key', 'the subject, if the kind had a key mode when the task was accepted'),
+      ('task_summaries.topic', 'only of a record: its target topic'),
+      ('task_summaries.target_key', 'only of a record: its key there, or "base64:" and its Base64'),
       ('task_summaries.copy_id', 'the id under which retry() runs a failed task again'),
       ('task_summaries.status', 'SCHEDULED, RUNNING, RETRYING, PARKED, QUARANTINED, DONE, FAILED, CANCELLED or SUPPRESSED')) m(name, meaning)
       join pg_attribute a on a.attname = split_part(m.name, '.', -1)

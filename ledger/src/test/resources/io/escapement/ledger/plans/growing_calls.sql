@@ -15,7 +15,7 @@ select state_of(t), task_limits(array[t]) from lock_task(task('permit')) t
 select enqueued_key_wait((select jsonb_populate_record(null::enqueued, '{"tenant": "full", "key_hash": 1, "id": 1000000}')))
 select count_due(t, '-infinity', 'infinity', 2) from unnest('{acme,null}'::text[]) t
 select limit_backlogs() -- dispatch_limit limit_use_pkey
-select key_figures()
+select key_figures() -- emptied:task_troubled_by_tenant
 select is_held_open(null, 'default', 'work', 'local', now()), is_held_open(task('lost'), null, null, null, null)
 delete from kind_grant where login = 'escapement_dispatcher' and pattern in ('wo*', 'call', 'shop.*') -- kind_grant
 set local session authorization escapement_dispatcher
@@ -197,6 +197,17 @@ select count(*) from worker_fetch('v', 'default', 3, '{work,limited}')
 select expect(state = 'DONE') from lock_task(task('running2'))
 select count(*) from worker_fetch('v', 'default', 3)
 
+-- Records
+select admit('{own.later}', '{00000000-0000-0000-0000-00000000000a}', '{0}', '{null}', '{2}', '{null}', '{1,1}', '{0,1}', null, null, '{/own.later,/own.later}', '{0-0,0-1}', '{acme,acme}', '{kafka,kafka}', '{id,id}', array_fill(to_micros(now()) - 9, '{2}'), array_fill(to_micros(now()) - 5, '{2}'), null, null, array_fill('application/vnd.escapement.delayed+json'::text, '{2}'), array_fill('{"topic": "topic"}'::bytea, '{2}'), null) -- ingest_position_pkey record_source_pkey record_source
+select internal_record_sources() -- record_source_pkey record_source
+select claim_tasks('v', array(select first_task from intent where (namespace, event_id) = ('/own.later', '0-1'))) -- record_source_pkey record_source
+select internal_read_records_ahead('00000000-0000-0000-0000-00000000000a', 0, '{2}', '{/own.later}', '{0-2}', '{acme}', '{kafka}', '{id}', '{0}') -- record_source_pkey record_source
+select internal_records_read('own.later', '00000000-0000-0000-0000-00000000000a', '{0}', '{2}', clock_timestamp()) -- record_source_pkey record_source
+select internal_refuse_topic('kafka', 'topic', 'missing')
+select claim_tasks('v', tasks('record', 'record2')) -- refused_topic refused_topic_pkey
+update refused_topic set probe_at = now() -- refused_topic refused_topic_pkey
+select internal_refused_topics('{kafka}'), internal_resume_topic('kafka', 'topic') -- refused_topic refused_topic_pkey
+
 -- Schedules
 select run_schedule('/s', 'idle'), run_schedule('/s', 'hourly')
 select fire_schedules(3)
@@ -204,7 +215,7 @@ update schedule set next_at = now() - interval '1 day', wake_at = now() - interv
 select fire_schedules(3)
 
 -- History
-select history('/s', id) from unnest('{follower,waiter,held,hourly}'::text[]) id -- attempt budget deferred enqueued intent intent_source keyed_task operator_action schedule task emptied:intent_identity emptied:refusal emptied:task_expiring emptied:task_lane emptied:task_leased emptied:task_of_record_key none:task_parked emptied:task_route emptied:task_troubled_by_tenant
+select history('/s', id) from unnest('{follower,waiter,held,hourly}'::text[]) id -- attempt budget deferred enqueued intent intent_source keyed_task operator_action schedule task emptied:intent_identity emptied:refusal emptied:task_expiring emptied:task_lane emptied:task_leased emptied:task_of_record_key none:task_parked emptied:task_route emptied:task_troubled_by_tenant task_cancellable_record
 select * from requests where namespace = '/s' and event_id = 'running' -- emptied:intent_pkey
 select * from task_summaries where task = task('failed') -- emptied:intent_pkey
 
@@ -213,7 +224,7 @@ select activity('work')
 select audit(task('due'), task('due') + 20) -- deferred_pkey
 
 -- Monitoring
-select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_leased task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity
+select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_leased task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity emptied:task_troubled_by_tenant
 
 -- Views
 select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind

@@ -40,7 +40,7 @@ public abstract class ChangeCommand extends OperatorCommand {
       description = {
         "Cancels tasks. A running attempt is not undone.",
         TARGETS,
-        "Without --state, filters select outstanding tasks.",
+        "Without --state, filters select outstanding tasks; --state failed selects failed records.",
         EXIT
       })
   public static final class Cancel extends ChangeCommand {
@@ -245,6 +245,7 @@ public abstract class ChangeCommand extends OperatorCommand {
       found =
           new FoundTasks(first, first.size() < OperatorLedger.MAX_BATCH ? null : page.next(), true);
     }
+    found = withoutTargetKeys(found, filter);
     List<TaskSummary> applicable = found.tasks().stream().filter(change::appliesTo).toList();
     if (found.tasks().isEmpty()) {
       print(noneFound(filter.state()));
@@ -267,6 +268,26 @@ public abstract class ChangeCommand extends OperatorCommand {
           found.whyIncomplete() + " Continue" + sameSettings() + ":",
           "  escapement " + name + search.flagsAfter(found.next()));
     }
+  }
+
+  /** The same key may mean something else in a topic, so such records must be asked for. */
+  private FoundTasks withoutTargetKeys(FoundTasks found, TaskFilter filter) {
+    String key = filter.key();
+    if (key == null || filter.topic() != null) {
+      return found;
+    }
+    List<TaskSummary> kept =
+        found.tasks().stream().filter(task -> !isOfTargetKey(task, key)).toList();
+    if (kept.size() < found.tasks().size()) {
+      print(
+          count(found.tasks().size() - kept.size(), "record")
+              + " with this target key: left out; to select them, add --topic");
+    }
+    return new FoundTasks(kept, found.next(), found.moreMatch());
+  }
+
+  private static boolean isOfTargetKey(TaskSummary task, String key) {
+    return task.topic() != null && !key.equals(task.key());
   }
 
   private void cancelUndecided(OperatorLedger ledger, TaskFilter filter) {

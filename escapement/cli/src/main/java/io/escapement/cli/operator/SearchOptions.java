@@ -43,8 +43,17 @@ final class SearchOptions {
       description = "Only tasks whose request's id starts with this.")
   private @Nullable String idPrefix;
 
-  @Option(names = "--key", paramLabel = "KEY", description = "Only tasks with this key.")
+  @Option(
+      names = "--key",
+      paramLabel = "KEY",
+      description = "Only tasks with this key. With --topic, it is the records' target key.")
   private @Nullable String key;
+
+  @Option(
+      names = "--topic",
+      paramLabel = "TOPIC",
+      description = "Only records for this topic, or for a prefix followed by *.")
+  private @Nullable String topic;
 
   @Option(names = "--channel", paramLabel = "NAME", description = "Only tasks of this channel.")
   private @Nullable String channel;
@@ -88,7 +97,7 @@ final class SearchOptions {
               }
             });
     TaskSet set = state == null ? defaultState : parse(state);
-    return new TaskFilter(set, kind, tenant, source, idPrefix, key, channel, failure);
+    return new TaskFilter(set, kind, tenant, source, idPrefix, key, channel, failure, topic);
   }
 
   private static TaskSet parse(String word) {
@@ -120,6 +129,7 @@ final class SearchOptions {
     given.computeIfAbsent("--source", flag -> source);
     given.computeIfAbsent("--id-prefix", flag -> idPrefix);
     given.computeIfAbsent("--key", flag -> key);
+    given.computeIfAbsent("--topic", flag -> topic);
     given.computeIfAbsent("--channel", flag -> channel);
     given.computeIfAbsent("--failure", flag -> failure);
     return given;

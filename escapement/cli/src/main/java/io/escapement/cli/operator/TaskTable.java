@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Tasks as a table for people. Only the error is cut: the rest is copied into other commands. */
 final class TaskTable {
@@ -24,9 +25,12 @@ final class TaskTable {
 
   static String[] lines(List<TaskSummary> tasks) {
     List<List<String>> rows = new ArrayList<>();
-    rows.add(HEADINGS);
-    tasks.forEach(task -> rows.add(cells(task)));
-    int[] widths = new int[HEADINGS.size()];
+    boolean records = tasks.stream().anyMatch(task -> task.topic() != null);
+    rows.add(records ? withTarget(HEADINGS, "topic", "key") : HEADINGS);
+    for (TaskSummary task : tasks) {
+      rows.add(records ? withTarget(cells(task), task.topic(), task.targetKey()) : cells(task));
+    }
+    int[] widths = new int[rows.getFirst().size()];
     for (List<String> row : rows) {
       for (int c = 0; c < widths.length; c++) {
         int length = row.get(c).length();
@@ -34,6 +38,16 @@ final class TaskTable {
       }
     }
     return rows.stream().map(row -> line(row, widths)).toArray(String[]::new);
+  }
+
+  /** Before the last column, so that the others keep their places. */
+  private static List<String> withTarget(
+      List<String> row, @Nullable String topic, @Nullable String key) {
+    List<String> longer = new ArrayList<>(row);
+    longer.addAll(
+        row.size() - 1,
+        Stream.of(topic, key).map(text -> text == null ? "-" : TerminalText.line(text)).toList());
+    return longer;
   }
 
   static String state(TaskSummary task) {

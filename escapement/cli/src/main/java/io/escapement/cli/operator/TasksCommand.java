@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "tasks",
     description = {
-      "Lists tasks by state, kind, tenant, source, id or key.",
+      "Lists tasks by state, kind, tenant, source, id, key or topic.",
       "Without --state, it lists outstanding tasks; with --source, --id-prefix or --key, finished"
           + " ones too."
     })

@@ -29,6 +29,8 @@ final class TasksJson {
           .put("channel", task.channel())
           .put("queue", task.queue())
           .put("key", task.key())
+          .put("topic", task.topic())
+          .put("targetKey", task.targetKey())
           .put("state", task.status().name().toLowerCase(Locale.ROOT))
           .put("attempt", task.attempt())
           .put("at", Objects.toString(task.at(), null))

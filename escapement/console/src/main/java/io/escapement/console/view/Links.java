@@ -59,6 +59,7 @@ public final class Links {
     fields.put("source", Display.orEmpty(filter.source()));
     fields.put("id", Display.orEmpty(filter.idPrefix()));
     fields.put("key", Display.orEmpty(filter.key()));
+    fields.put("topic", Display.orEmpty(filter.topic()));
     fields.put("channel", Display.orEmpty(filter.channel()));
     fields.put("failure", Display.orEmpty(filter.failure()));
     fields.values().removeIf(String::isEmpty);
@@ -74,12 +75,22 @@ public final class Links {
           new Fix("Change the limit", url("/tenants", "tenant", subject));
       case "PAUSED" -> new Fix("Resume", "/work");
       case "QUARANTINED" -> new Fix("See the tasks", tasks(TaskSet.QUARANTINED, "kind", subject));
-      case "KIND_FAILS", "CHANNEL_OUT", "NOT_PUBLISHED" -> new Fix("See the failures", "/failures");
+      case "KIND_FAILS", "CHANNEL_OUT" -> new Fix("See the failures", "/failures");
+      case "NOT_PUBLISHED" -> ofRecords(problem);
       case "KEY_BLOCKED" -> new Fix("See the blocked keys", "/keys");
       case "LIMIT_REACHED" -> new Fix("See the limits", "/limits");
       case "SCHEDULE_BLOCKED", "SCHEDULE_BROKEN" ->
           new Fix("See the schedule", url("/schedules", "name", subject));
       default -> null;
     };
+  }
+
+  private static Fix ofRecords(Problem problem) {
+    boolean failed = problem.detail().contains("; failed records: ");
+    return failed || problem.detail().contains("; waiting records: ")
+        ? new Fix(
+            "See the records",
+            tasks(failed ? TaskSet.FAILED : TaskSet.OUTSTANDING, "topic", problem.subject()))
+        : new Fix("See the failures", "/failures");
   }
 }

@@ -105,13 +105,17 @@ public record ProblemGroup(Problem cause, List<Problem> effects) {
       }
       boolean ofThisKind = OF_KIND.contains(name) && effect.subject().equals(subject);
       return switch (cause.problem()) {
-        case "NO_KAFKA" -> name.equals("SLOT_FILLING") || name.equals("TASKS_DEFERRED");
+        case "NO_KAFKA" ->
+            name.equals("SLOT_FILLING")
+                || name.equals("TASKS_DEFERRED")
+                || name.equals("RECORDS_WAITING");
         case "NO_RELAY" -> name.equals("SLOT_FILLING");
         case "NO_INGEST" ->
             Set.of(
                     "UNDECIDED",
                     "SCHEDULE_LATE",
                     "TASKS_DEFERRED",
+                    "RECORDS_WAITING",
                     "COMMAND_WAITING",
                     "KEYS_STALLED")
                 .contains(name);

@@ -64,7 +64,14 @@ public final class TaskWords {
 
   /** What a person should know before confirming a change. */
   public static List<String> consequences(TaskChange change, List<TaskSummary> tasks) {
-    return tasks.stream().map(task -> consequence(change, task.status())).distinct().toList();
+    boolean overtaken =
+        change == TaskChange.RETRY && tasks.stream().anyMatch(task -> task.targetKey() != null);
+    return Stream.concat(
+            tasks.stream().map(task -> consequence(change, task.status())).distinct(),
+            Stream.of(
+                    "A record arrives after the later ones of its key that are already published.")
+                .filter(text -> overtaken))
+        .toList();
   }
 
   private static String consequence(TaskChange change, ListedStatus status) {
@@ -72,7 +79,9 @@ public final class TaskWords {
       case CANCEL ->
           status == ListedStatus.RUNNING
               ? "A running handler's writes are rolled back. A call that was sent may still succeed."
-              : "A cancelled task can't be brought back.";
+              : status == ListedStatus.FAILED
+                  ? "A failed record stays failed, and can't be retried any more."
+                  : "A cancelled task can't be brought back.";
       case RUN_NOW -> "The due time becomes now. Pauses, limits and the order of keys still apply.";
       case RETRY ->
           status == ListedStatus.QUARANTINED

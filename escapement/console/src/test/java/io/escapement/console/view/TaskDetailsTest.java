@@ -32,7 +32,9 @@ class TaskDetailsTest {
             null,
             null,
             null,
-            false);
+            false,
+            null,
+            null);
     List<HistoryEntry> history = List.of(new HistoryEntry(NOW, state, 7L, null, detail));
     return TaskDetails.of(task, history, List.of(), new Delays(List.of(), List.of(), NOW))
         .waitsFor();

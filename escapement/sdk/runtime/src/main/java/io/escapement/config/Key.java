@@ -102,7 +102,8 @@ public enum Key {
       "",
       "Requests topics (full names) whose records wait in Kafka while a budget is full, instead of"
           + " being refused. On the shared topic, a record is still refused if only its tenant's"
-          + " budget is full. Set the same value for all ingest processes."),
+          + " budget is full. The topics of delayed records always wait for the ledger's budget; name"
+          + " them to wait for tenants' budgets too. Set the same value for all ingest processes."),
 
   RELAY_SLOT(
       text(

@@ -84,16 +84,21 @@ final class AclNeeds {
     return all.needs;
   }
 
-  /** What a Kafka channel needs, apart from its own topics. */
-  static List<Need> ofPublishing(Config config, AffectedPart part) {
+  /** What a Kafka channel needs for some of its topics. */
+  static List<Need> ofPublishing(Config config, AffectedPart part, List<String> targets) {
     AclNeeds all = new AclNeeds(config);
     if (part == AffectedPart.INGEST) {
+      all.add(TOPIC, all.topics.later(), READ, Lack.WARNS);
       all.add(TOPIC, all.topics.delayed(), READ, Lack.WARNS);
     } else if (part == AffectedPart.DISPATCHER) {
       for (AclOperation operation : List.of(READ, WRITE, DESCRIBE_CONFIGS)) {
         all.add(TOPIC, all.topics.published(), operation, Lack.WARNS);
       }
       all.add(TRANSACTIONAL_ID, all.own("publisher-0"), all.own("publisher-*"), WRITE, Lack.WARNS);
+      for (String target : targets) {
+        all.add(TOPIC, target, WRITE, Lack.WARNS);
+        all.add(TOPIC, target, DESCRIBE_CONFIGS, Lack.WARNS);
+      }
     }
     return all.needs;
   }

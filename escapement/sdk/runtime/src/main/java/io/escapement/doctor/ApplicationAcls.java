@@ -5,6 +5,7 @@ import io.escapement.config.Key;
 import io.escapement.doctor.AclNeeds.Need;
 import io.escapement.ledger.Kind;
 import io.escapement.ledger.Texts;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,8 @@ public final class ApplicationAcls {
 
   private final Map<AclBinding, Need> acls = new LinkedHashMap<>();
 
-  public ApplicationAcls(Config config, String principal, boolean withServer) {
+  /** Only an application that runs the server sends the records of its {@code topics} itself. */
+  public ApplicationAcls(Config config, String principal, boolean withServer, List<String> topics) {
     Config application =
         config.with(Key.INGEST_COMMANDS, "false").with(Key.DISPATCHER_QUEUES, Kind.DEFAULT_QUEUE);
     List<AffectedPart> parts =
@@ -28,7 +30,11 @@ public final class ApplicationAcls {
             ? List.of(AffectedPart.DISPATCHER, AffectedPart.INGEST, AffectedPart.RELAY)
             : List.of(AffectedPart.DISPATCHER);
     for (AffectedPart part : parts) {
-      for (Need need : AclNeeds.of(application, part, List.of(), Set.of())) {
+      List<Need> needs = new ArrayList<>(AclNeeds.of(application, part, List.of(), Set.of()));
+      if (withServer && !topics.isEmpty()) {
+        needs.addAll(AclNeeds.ofPublishing(application, part, topics));
+      }
+      for (Need need : needs) {
         PatternType type = need.acl().endsWith("*") ? PatternType.PREFIXED : PatternType.LITERAL;
         acls.put(
             new AclBinding(

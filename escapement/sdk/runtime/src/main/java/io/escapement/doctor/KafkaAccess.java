@@ -76,7 +76,7 @@ public final class KafkaAccess {
 
   /** Like {@link #check}, for what a part needs in addition once a Kafka channel is defined. */
   static List<Finding> checkPublishing(Config config, AffectedPart part) {
-    List<Need> needs = AclNeeds.ofPublishing(config, part);
+    List<Need> needs = AclNeeds.ofPublishing(config, part, List.of());
     if (needs.isEmpty()) {
       return List.of();
     }

@@ -26,7 +26,9 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Tries what parts need of PostgreSQL, with the configured login. Changes nothing. */
 final class LedgerAccess {
@@ -47,7 +49,7 @@ final class LedgerAccess {
   private final List<Finding> found = new ArrayList<>();
   private Set<String> queues = Set.of();
   private int maxPayloadBytes = 1;
-  private boolean publishes;
+  private @Nullable LedgerSettings settings;
 
   /** Whether the checks that every role can make have been made. */
   private boolean read;
@@ -122,7 +124,12 @@ final class LedgerAccess {
   }
 
   boolean publishes() {
-    return publishes;
+    return settings != null && settings.publishes();
+  }
+
+  /** Empty if the ledger can't be read. */
+  Optional<LedgerSettings> settings() {
+    return Optional.ofNullable(settings);
   }
 
   /** Turns findings about missing rights into warnings if the login is an {@link #onlooker}. */
@@ -207,9 +214,8 @@ final class LedgerAccess {
               schemaIsOurs = schema.pending().isEmpty() && schema.unknown().isEmpty();
               if (checkLedger(config, ledger, found)) {
                 queues = Set.copyOf(ledger.queues());
-                LedgerSettings settings = ledger.settings();
+                settings = ledger.settings();
                 maxPayloadBytes = settings.maxPayloadBytes();
-                publishes = settings.publishes();
               }
             }
           }
@@ -283,6 +289,7 @@ final class LedgerAccess {
       found.addAll(LedgerRules.check(schema));
     } else if (schema.pending().isEmpty()) {
       queues = Set.copyOf(Migrator.topicNeeds(direct).queues());
+      settings = Migrator.settings(direct);
     }
   }
 }

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the topics. */
@@ -146,6 +147,36 @@ final class TopicRules {
     checkRecords(topic, facts, found);
     checkSize(topic, facts.maxMessageBytes(), found);
     checkReplicas(facts, brokers, found);
+  }
+
+  /**
+   * Checks the topics that only a Kafka channel needs. The parts start without them, because their
+   * other work goes on. KafkaAccess reports those that are hidden.
+   */
+  List<Finding> checkPublishing(Cluster cluster, Set<AffectedPart> parts) {
+    List<String> topics =
+        Stream.of(names.later(), names.delayed(), names.published())
+            .filter(topic -> parts.contains(affected(topic)))
+            .toList();
+    Map<String, TopicFacts> facts = cluster.facts(topics);
+    Set<String> hidden = cluster.hidden(topics);
+    Findings found = new Findings();
+    for (String topic : topics) {
+      TopicFacts existing = facts.get(topic);
+      Findings ofTopic = found.about(subject(topic), affected(topic));
+      if (existing == null && !hidden.contains(topic)) {
+        ofTopic.error(
+            "it does not exist, and a Kafka channel needs it; create it with escapement migrate");
+      } else if (existing != null && existing.cleanupPolicy() != null) {
+        checkExisting(topic, existing, cluster.brokers(), ofTopic);
+        if (topic.equals(names.later()) && "CreateTime".equals(existing.timestampType())) {
+          ofTopic.warning(
+              "message.timestamp.type=CreateTime: a delay counts from a timestamp that the producer may"
+                  + " have copied from an older record; set it to LogAppendTime");
+        }
+      }
+    }
+    return found.all();
   }
 
   /** The topics of tenants that have the same fault are one finding. */
@@ -364,7 +395,7 @@ final class TopicRules {
   }
 
   private boolean hasRequests(String topic) {
-    return topic.equals(names.requests()) || isOfTenant(topic);
+    return topic.equals(names.requests()) || isOfTenant(topic) || names.hasDelayedRecords(topic);
   }
 
   /** The parts that read or write a topic. */
@@ -391,7 +422,9 @@ final class TopicRules {
     if (topic.equals(names.pressure()) || topic.equals(names.rates())) {
       return AffectedPart.VIEWS;
     }
-    return topic.startsWith(names.dispatch("")) ? AffectedPart.DISPATCHER : AffectedPart.RELAY;
+    return topic.startsWith(names.dispatch("")) || topic.equals(names.published())
+        ? AffectedPart.DISPATCHER
+        : AffectedPart.RELAY;
   }
 
   private static String subject(String topic) {

@@ -18,7 +18,8 @@ public record TopicFacts(
     @Nullable String cleanupPolicy,
     @Nullable String compressionType,
     @Nullable Long retentionMillis,
-    @Nullable Integer maxMessageBytes) {
+    @Nullable Integer maxMessageBytes,
+    @Nullable String timestampType) {
 
   /** Reads the settings by their names in Kafka. */
   public static TopicFacts of(int partitions, int replicas, Map<String, String> settings) {
@@ -32,7 +33,8 @@ public record TopicFacts(
         settings.get("cleanup.policy"),
         settings.get("compression.type"),
         retention.matches("-?\\d{1,18}") ? Long.valueOf(retention) : null,
-        number(settings.getOrDefault("max.message.bytes", "")));
+        number(settings.getOrDefault("max.message.bytes", "")),
+        settings.get("message.timestamp.type"));
   }
 
   private static @Nullable Integer number(String text) {

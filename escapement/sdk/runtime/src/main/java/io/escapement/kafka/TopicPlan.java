@@ -57,6 +57,12 @@ public record TopicPlan(
       all.add(
           log(topic, partitions, RETENTION).fitting(maxPayloadBytes).tuned(COMPRESSION, UNPACKED));
     }
+    // A delay counts from the timestamp, which a producer may have copied from an older record.
+    all.add(
+        log(names.later(), partitions, RETENTION)
+            .fitting(maxPayloadBytes)
+            .tuned(COMPRESSION, UNPACKED)
+            .tuned("message.timestamp.type", "LogAppendTime"));
     // One partition, so that commands are executed in the order in which they were sent.
     all.add(log(names.commands(), 1, RETENTION).tuned(COMPRESSION, UNPACKED));
     all.add(log(names.receipts(), partitions, RETENTION).tuned(COMPRESSION, AS_SENT));

@@ -2,6 +2,7 @@ package io.escapement.kafka;
 
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.RecordEnvelope;
 import java.util.ArrayList;
@@ -43,6 +44,17 @@ public final class Topics {
   public record Present(String topic, int partitions, boolean created) {}
 
   /**
+   * Ties the prefix to a ledger; see {@link TopicOwner}.
+   *
+   * @throws KafkaUnavailableException if it belongs to another, and is not to be taken over
+   */
+  public void claim(LedgerSettings ledger, boolean takeOver) {
+    new TopicOwner(cluster, config.topics(), ledger)
+        .claim(
+            new TopicCreator(cluster, replication(config, TopicCreator.BROKER_DEFAULT)), takeOver);
+  }
+
+  /**
    * Creates missing topics.
    *
    * @param queues get a dispatch topic each
@@ -70,7 +82,8 @@ public final class Topics {
       present.addAll(create(creator, optional.getOrDefault(true, List.of())));
     } catch (KafkaUnavailableException e) {
       LOG.warn(
-          "only a Kafka channel needs the topics {} and {}, which may be missing: {}",
+          "only a Kafka channel needs the topics {}, {} and {}, which may be missing: {}",
+          config.topics().later(),
           config.topics().delayed(),
           config.topics().published(),
           e.getMessage());

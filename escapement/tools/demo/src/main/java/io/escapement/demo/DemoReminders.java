@@ -51,21 +51,20 @@ final class DemoReminders {
   /**
    * Sends four reminders, of which one is replaced and one cancelled, and returns those that come.
    */
-  @SuppressWarnings("NullAway") // A null value cancels.
   static List<String> exchange(Config config) {
     Map<String, Object> kafka = new HashMap<>(config.kafkaClient());
-    String delayed = config.topics().delayed();
+    String later = config.topics().later();
     // All in one batch, which closing sends.
     kafka.put(ProducerConfig.LINGER_MS_CONFIG, 10_000);
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(kafka, new StringSerializer(), new StringSerializer())) {
       for (ProducerRecord<String, String> record :
           List.of(
-              reminder(delayed, "a", "replaced", 700),
-              reminder(delayed, "b", "cancelled", 700),
-              reminder(delayed, "c", "second", 1_200),
-              reminder(delayed, "a", "first", 800),
-              new ProducerRecord<String, String>(delayed, 0, "b", null))) {
+              reminder(later, "a", "replaced", 700),
+              reminder(later, "b", "cancelled", 700),
+              reminder(later, "c", "second", 1_200),
+              reminder(later, "a", "first", 800),
+              cancellation(later, "b"))) {
         var unused = producer.send(record);
       }
     }
@@ -85,13 +84,22 @@ final class DemoReminders {
   }
 
   private static ProducerRecord<String, String> reminder(
-      String topic, String key, String text, int delayMillis) {
-    ProducerRecord<String, String> record = new ProducerRecord<>(topic, 0, key, text);
+      String topic, String id, String text, int delayMillis) {
+    return record(topic, id, text, "escapement-delay-ms", Integer.toString(delayMillis));
+  }
+
+  private static ProducerRecord<String, String> cancellation(String topic, String id) {
+    return record(topic, id, "", "escapement-cancel", "true");
+  }
+
+  private static ProducerRecord<String, String> record(
+      String topic, String id, String text, String header, String value) {
+    ProducerRecord<String, String> record = new ProducerRecord<>(topic, "anna", text);
     record
         .headers()
         .add("escapement-topic", TOPIC.getBytes(UTF_8))
-        .add("escapement-key", "anna".getBytes(UTF_8))
-        .add("escapement-delay-ms", Integer.toString(delayMillis).getBytes(UTF_8));
+        .add("escapement-id", id.getBytes(UTF_8))
+        .add(header, value.getBytes(UTF_8));
     return record;
   }
 }

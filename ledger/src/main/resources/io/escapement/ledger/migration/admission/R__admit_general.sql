@@ -13,12 +13,19 @@ language plpgsql set search_path = escapement, pg_temp
 as $$
 declare
   v_verdicts verdict[];
+  v_records boolean;
 begin
   v_verdicts := validate_requests(p_requests);
-  if exists (select from unnest(v_verdicts) where record_due is not null) then
+  v_records := exists (select from unnest(v_verdicts) where record_due is not null);
+  if v_records then
     select * into p_requests, v_verdicts from prepare_records(p_requests, v_verdicts);
   end if;
   v_verdicts := identify_requests(p_requests, v_verdicts);
+  if v_records and p_partitions[1].topic_id is not null then
+    if exists (select from unnest(v_verdicts) where record_due is not null and key_hash is not null) then
+      select * into p_requests, v_verdicts from cancel_overtaken(p_partitions, p_requests, v_verdicts);
+    end if;
+  end if;
   v_verdicts := charge_requests(p_partitions, p_requests, v_verdicts);
   perform write_requests(p_partitions, p_requests, v_verdicts);
   return v_verdicts;

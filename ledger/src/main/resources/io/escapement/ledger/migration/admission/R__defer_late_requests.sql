@@ -15,6 +15,11 @@ return due > issued
   -- The producer's clock is ahead, so the request's age is unknown.
   or issued > now + 1000000 and due <> issued and due < issued + 300000000;
 
+-- A delayed record without an id can't be cancelled through its partition.
+create or replace function escapement.is_cancellable(r escapement.request) returns boolean
+language sql immutable parallel safe
+return r.subject is not null or escapement.is_delayed(r.content_type) is not true;
+
 -- Defers scheduled tasks that the caller has locked. Each array has one element per task.
 create or replace function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[],
   p_partitions int[], p_due timestamptz[], p_sources text[], p_event_ids text[]) returns void
@@ -41,7 +46,7 @@ declare
   p batch_partition;
 begin
   foreach v_request in array p_requests loop
-    v_late := is_late(v_request.issued, v_request.due, c_now);
+    v_late := is_late(v_request.issued, v_request.due, c_now) and is_cancellable(v_request);
     exit when v_late;
   end loop;
   if v_late then
@@ -60,7 +65,7 @@ begin
       cross join lateral (
         select id, due_at from task
         where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE') t
-    where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) end
+    where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) and is_cancellable(r) end
     having count(*) > 0;
   end if;
 

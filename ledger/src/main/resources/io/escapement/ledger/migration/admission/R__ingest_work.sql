@@ -2,7 +2,7 @@
 -- instead of all:
 --   requests   decide_enqueued(), with the snapshot p_since, or advance_keys()
 --   schedules  fire_schedules(), now or within ten seconds
---   behind     partitions_behind()
+--   behind     partitions_behind(), or internal_record_sources() now or within a second
 --   commands   run_stored_command()
 create or replace function escapement.internal_ingest_work(p_since text, out requests boolean,
   out schedules boolean, out behind boolean, out commands boolean)
@@ -20,7 +20,8 @@ begin
            or (select true from enqueued where waiting order by tenant, id limit 1) is not null,
          coalesce((select wake_at from schedule where wake_at is not null order by wake_at limit 1)
                     <= schedule_clock() + interval '10 seconds', false),
-         exists (select from partitions_behind()),
+         exists (select from partitions_behind())
+           or exists (select from record_source_checks() where check_at < now() + interval '1 second'),
          (select true from stored_command where run_at <= now() order by run_at limit 1) is not null
     into requests, schedules, behind, commands;
 end $$;

@@ -1,6 +1,6 @@
--- Stores the requests of a batch that were refused for their content or as conflicts, for history()
--- and problems(). Each kind keeps its latest 1,000 from Kafka and its latest 1,000 enqueued ones.
--- So one application's mistakes do not hide those of another.
+-- Stores refused requests of a batch, for history() and problems(). Each kind keeps its latest 1,000
+-- from Kafka and its latest 1,000 enqueued ones. So one application's mistakes do not hide those of
+-- another.
 create or replace function escapement.record_refusals(p_enqueued boolean, p_decision text[],
   p_reason text[], p_source text[], p_event_id text[], p_kind text[]) returns void
 language plpgsql set search_path = escapement, pg_temp
@@ -17,8 +17,7 @@ begin
            coalesce(cut(u.reason, 1024), 'data: larger than the payload limit')
     from unnest(p_decision, p_reason, p_source, p_event_id, p_kind)
       u(decision, reason, source, event_id, kind)
-    where u.decision in ('invalid', 'oversize', 'too_old', 'conflict')
-      and octet_length(u.source) <= 1024 and octet_length(u.event_id) <= 512
+    where octet_length(u.source) <= 1024 and octet_length(u.event_id) <= 512
     returning kind
   )
   select array_agg(distinct kind) into v_kinds from added;

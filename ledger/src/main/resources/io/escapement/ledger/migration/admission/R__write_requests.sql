@@ -11,10 +11,12 @@ begin
              receipt_line(v.decision, p.topic, p.partition, r.record_offset, r.tenant, r.kind,
                v.namespace, r.event_id, v.reason, t.states, v.retry_after) end,
            case when v.decision = 'accepted' then t.hints end,
-           case when v.decision = 'invalid' and r.partition_index is not null then
-             dead_letter_line(p.topic, p.partition, r.record_offset, v.reason, r.envelope,
-               case when is_delayed(r.content_type) then delayed_value(r.value) else r.value end,
-               l.max_payload_bytes) end),
+           -- A delayed record's producer reads no receipts, so each refusal is a dead letter.
+           case when v.decision = 'invalid' and r.partition_index is not null
+                  or v.decision not in ('accepted', 'replay') and is_delayed_record(r.source, p.topic) then
+             dead_letter_line(p.topic, p.partition, r.record_offset, coalesce(v.reason, v.decision), r.envelope,
+               case when is_delayed(r.content_type) then dead_letter_value(r.source, r.value) else r.value end,
+               greatest(l.max_payload_bytes, case when is_delayed_record(r.source, p.topic) then 1048576 end)) end),
          chr(10) order by v.ordinality)
   from ledger l, unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
     lateral (select (p_partitions[r.partition_index]).*) p,
@@ -61,6 +63,7 @@ declare
   v_verdict verdict;
   v_keyed boolean := false;
   v_cancelled boolean := false;
+  v_records boolean := false;
   v_retried_records bigint[];
 begin
   -- A refusal leaves no identity behind.
@@ -72,6 +75,7 @@ begin
     v_verdict := p_verdicts[i];
     v_keyed := v_keyed or v_verdict.decision = 'accepted' and v_verdict.key_hash is not null;
     v_cancelled := v_cancelled or p_requests[i].cancelled;
+    v_records := v_records or v_verdict.record_due is not null;
     if v_verdict.decision = 'accepted' and v_verdict.leader <> i then
       -- This request replaces its leader and reuses the intent's id. Other admissions still wait
       -- for the identity.
@@ -89,11 +93,12 @@ begin
   end loop;
 
   insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
-    tries_left, max_attempts, expires_at, key_hash, schedule, record_due, record_key)
+    tries_left, max_attempts, expires_at, key_hash, schedule, record_due, record_key, record_topic)
   select i.first_task + c.ord - 1, v.intent, r.tenant, r.kind, c.name, v.queue, v.slot,
          octet_length(r.value), 'SCHEDULED',
          case when v.key_hash is null then from_micros(due_micros(r.due, r.issued, r.schedule, c_now)) end,
-         v.tries, r.max_attempts, from_micros(r.expires), v.task_keys[c.ord], r.schedule, v.record_due, v.record_key
+         v.tries, r.max_attempts, from_micros(r.expires), v.task_keys[c.ord], r.schedule, v.record_due, v.record_key,
+         v.record_topic
   from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r,
     lateral (select first_task from intent where id = v.intent offset 0) i,
     unnest(v.channels) with ordinality c(name, ord)
@@ -119,13 +124,17 @@ begin
   where r.source <> v.namespace and v.decision in ('accepted', 'replay') and v.intent is not null
   order by 1, 2, 3 on conflict do nothing;
 
+  if v_records and p_partitions[1].topic_id is not null then
+    p_verdicts := note_delayed_records(p_partitions, p_requests, p_verdicts);
+  end if;
   perform write_receipts(p_partitions, p_requests, p_verdicts);
   -- The caller of submit() gets the decision as its answer.
   if cardinality(p_partitions) > 0 then
     perform record_refusals(p_partitions[1].topic_id is null, array_agg(v.decision),
       array_agg(v.reason), array_agg(r.source), array_agg(r.event_id), array_agg(r.kind))
     from unnest(p_verdicts) with ordinality v, lateral (select (p_requests[v.ordinality]).*) r
-    where v.decision not in ('accepted', 'replay', 'held') having count(*) > 0;
+    where v.decision not in ('accepted', 'replay', 'held')
+      and (v.decision not in ('tenant_full', 'global_full') or is_delayed(r.content_type)) having count(*) > 0;
   end if;
   if p_partitions[1].topic_id is not null then
     -- A held partition goes back to its first held record. For other partitions, the hold is cleared.

@@ -91,6 +91,8 @@ begin
     if v_fault is not null then
       raise exception '%', concat(case when r.ord > 1 then
         concat('request ', quote_nullable(r.event_id), ': ') end, v_fault) using errcode = '22023';
+    elsif (f.k).topics is not null then
+      perform require_topic(r.kind, r.content_type, r.value);
     end if;
   end loop;
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,

@@ -21,7 +21,9 @@ end $$;
 create or replace function escapement.declaration_fault(p_source text, p_name text, p_new boolean)
 returns text
 language sql stable set search_path = escapement, pg_temp as $$
-  select coalesce(declarer_fault(p_source, 'kind'), case
+  select coalesce(declarer_fault(p_source, 'kind'),
+    (select 'it belongs to a Kafka channel, which all publishers share; only an operator can change it'
+     from kind where name = p_name and topics is not null and is_restricted('claim')), case
     when bool_or(g.may_claim and g.pattern <> '*') then null
     when p_new and exists (
       select from kind_grant o

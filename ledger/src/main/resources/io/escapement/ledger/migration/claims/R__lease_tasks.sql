@@ -56,7 +56,8 @@ end $$;
 --   LIMITED        the limit of its kind, channel or tenant (limit_scope) has no room or is locked;
 --                  ask again in retry_micros
 --   SETTLED        the claim ended or parked the task itself: it had expired, the recipient has
---                  switched the channel off, or the provider may have forgotten the idempotency key
+--                  switched the channel off, or the provider may have forgotten the idempotency key.
+--                  Or it deferred a record of a refused topic
 --   SUSPECT        it has lost more than p_max_lost leases in a row. It can lose spare_tries more
 --                  without being given up or parked
 --   NOT_CLAIMABLE  locked, claimed, parked, quarantined, ended, or of another kind or channel
@@ -80,6 +81,7 @@ declare
   v_leased int := 0;
   v_ending bigint[];
   v_seen text[];
+  v_records bigint[];
 begin
   if p_owner is null or octet_length(p_owner) not between 1 and 512 then
     raise exception 'escapement: a lease owner has 1 to 512 bytes' using errcode = 'ES002';
@@ -158,7 +160,10 @@ begin
     where t.id = any(p_tasks || c_commanded) and t.lease_owner is distinct from p_owner
     order by t.id
   loop
-    if is_final_obstacle(refused.reason) then
+    if refused.reason = 'RECORD_WAITS' then
+      v_records := v_records || refused.task_id;
+      continue;
+    elsif is_final_obstacle(refused.reason) then
       -- The obstacle holds for the task as long as its state and due time are the same.
       perform from task where id = refused.task_id and state = refused.state and due_at = refused.due_at
       for update skip locked;
@@ -171,6 +176,11 @@ begin
     end if;
     return next;
   end loop;
+  if v_records is not null then
+    for refused in select * from put_off_records(v_records) loop
+      return next;
+    end loop;
+  end if;
   if v_ending is not null then
     for refused in
       select s.task_id, 'SETTLED', s.state, s.tenant, t.kind, t.channel, s.slot, s.due_at

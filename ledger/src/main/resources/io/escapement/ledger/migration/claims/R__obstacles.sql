@@ -62,8 +62,8 @@ create or replace function escapement.has_expired(p_expires_at timestamptz, p_un
 language sql immutable parallel safe
 return p_expires_at <= p_now and not (p_uncertain and p_record_due is not null);
 
--- Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), or the
--- observation that ends or parks it. The obstacle is null if it can be leased.
+-- Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), the
+-- observation that ends or parks it, or RECORD_WAITS. The obstacle is null if it can be leased.
 create or replace function escapement.task_obstacle(t escapement.task, k escapement.kind,
   c escapement.channel, p_kinds text[], p_channels text[], p_pauses escapement.scope_names,
   p_max_lost int, p_now timestamptz)
@@ -88,6 +88,9 @@ begin atomic
     -- The provider could forget the key during the call.
     when t.uncertain and c.contract = 'IDEMPOTENT' and t.first_sent_at + c.key_retention <= p_now + c.timeout
       then 'KEY_EXPIRED'
+    when t.record_due is not null and t.state = 'SCHEDULED'
+      and (t.key_hash is not null or exists (select from escapement.refused_topic)) and escapement.record_waits(t)
+      then 'RECORD_WAITS'
   end;
 end;
 

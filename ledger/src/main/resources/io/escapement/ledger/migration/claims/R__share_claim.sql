@@ -132,7 +132,8 @@ begin
     select from kind k, channel c,
       task_obstacle(t, k, c, null, null, null,
         case when p_max_lost > 0 and t.tries_left <= 1 then 0 else p_max_lost end, now()) o
-    where k.name = t.kind and c.name = t.channel and (o.obstacle is null or is_final_obstacle(o.obstacle)));
+    where k.name = t.kind and c.name = t.channel
+      and (o.obstacle is null or o.obstacle = 'RECORD_WAITS' or is_final_obstacle(o.obstacle)));
 end $$;
 
 -- Locks the oldest tasks of a whole route, and returns where to continue. A backlog of thousands of

@@ -23,7 +23,8 @@ begin
 end $$;
 
 -- Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
--- A task ends with its last attempt, or with a cancellation in the audit log.
+-- A task ends with its last attempt, or with a cancellation in the audit log. A failed record stays
+-- until somebody acts.
 create or replace function escapement.ended_before(i escapement.intent, p_before timestamptz)
 returns table (ended boolean)
 language sql stable
@@ -35,6 +36,7 @@ begin atomic
       left join lateral (select * from escapement.task
                          where id >= i.first_task and id < i.first_task + i.task_count) t on true
     where t.state < 'DONE'
+      or t.state = 'FAILED' and exists (select from escapement.failed_record where task_id = t.id offset 0)
       or (select finished_at from escapement.attempt where task_id = t.id and number = t.attempt) > p_before
       or exists (select from escapement.enqueued where source = s.source and event_id = i.event_id offset 0)
       or t.state = 'CANCELLED' and exists (
@@ -110,7 +112,7 @@ begin
   -- For an empty array, the planner may read any partial index whole.
   delete from effect where task_id = any(v_tasks) and v_tasks <> '{}';
   delete from keyed_task where task_id = any(v_tasks);
-  with gone as (delete from task where id = any(v_tasks) returning state)
+  with gone as (delete from task where id = any(v_tasks) and v_tasks <> '{}' returning state)
   insert into release_slip (state, tasks, bytes)
   select state, -count(*), 0 from gone group by state;
   delete from intent where id = any(v_ids);

@@ -158,6 +158,9 @@ begin
     raise exception 'escapement: no rule for some of the observations % of the tasks %',
       coalesce(p_action, p_seen::text), p_tasks using errcode = 'ES001';
   end if;
+  if p_seen && '{REJECTED, REFUSED, QUERY_NOT_FOUND}' then
+    perform note_failed_records(p_tasks);
+  end if;
   if exists (select from dispatch_limit where scope = 'tenant') then
     perform wake_lanes(array(select distinct t.tenant from task t where t.id = any(p_tasks)), true);
   end if;

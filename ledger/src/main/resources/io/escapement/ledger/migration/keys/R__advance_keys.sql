@@ -109,6 +109,7 @@ begin
   if v_tasks is not null then
     perform cancel_locked(v_tasks, v_by, 'REPLACED');
     update task set cancel_requested = true where id = any(v_tasks) and state = 'FAILED';
+    delete from failed_record where task_id = any(v_tasks);
   end if;
   return v_put_back;
 end $$;

@@ -23,11 +23,14 @@ create or replace view escapement.key_heads as
 -- The keys whose second task would be due, each with its head. The cost does not depend on how many
 -- tasks wait.
 create or replace view escapement.blocked_keys as
-  select h.tenant, i.subject as key, h.kind, h.channel, h.task, i.namespace, i.event_id, h.reason,
+  -- Each part is sorted, so that a query for the first keys reads only those.
+  (select h.tenant, i.subject as key, h.kind, h.channel, h.task, i.namespace, i.event_id, h.reason,
          h.due_at, greatest(h.head_since, h.next_due_at) as since
   from escapement.key_heads h cross join lateral (
     select subject, namespace, event_id from escapement.intent where id = h.intent_id offset 0) i
-  where h.next_due_at is not null and greatest(h.head_since, h.next_due_at) <= now();
+  where h.next_due_at is not null and greatest(h.head_since, h.next_due_at) <= now() order by since)
+  union all
+  (select * from escapement.blocked_record_keys order by since);
 grant select on escapement.blocked_keys to escapement_operator, escapement_reader;
 
 -- The rows of problems() about keys: one for each kind, from the 1,000 keys that are blocked longest.
@@ -46,6 +49,7 @@ as $$
    from (select * from blocked_keys order by since limit 1000) b
    where reason in ('QUARANTINED', 'PARKED')
      or reason not in ('RUNNING', 'DUE') and since < now() - interval '10 seconds'
+       and not exists (select from deferred where task_id = b.task and partition = -1 offset 0) -- NOT_PUBLISHED
    order by kind, since, task limit 100)
   union all
   select 'KEYS_STALLED', 'keys', at, 'no process starts the next tasks of keys',

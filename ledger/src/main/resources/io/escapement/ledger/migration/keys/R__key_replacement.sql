@@ -113,5 +113,5 @@ end $$;
 -- The detail of the outcome of a task that a request has replaced.
 create or replace function escapement.replaced_by(p_intent bigint) returns text
 language sql stable
-return concat('replaced by ',
-  (select namespace || '|' || event_id from escapement.intent where id = p_intent));
+return 'replaced by '
+  || coalesce((select namespace || '|' || event_id from escapement.intent where id = p_intent), 'a later request');

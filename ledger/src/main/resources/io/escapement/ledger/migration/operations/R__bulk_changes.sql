@@ -19,9 +19,9 @@ begin
   end loop;
   return query
     select o.id, bool_or(o.id = any(v_busy)) over (partition by o.key order by o.ordinal)
-    from (select t.id, coalesce(t.key_hash::text, t.id::text) as key,
+    from (select t.id, coalesce(t.record_key::text, t.key_hash::text, t.id::text) as key,
                  -- The tasks of a key end in their order.
-                 row_number() over (order by a.finished_at, k.position, t.id)
+                 row_number() over (order by t.record_due, a.finished_at, case when t.record_due is null then k.position end, t.id)
                    * case when p_backwards then -1 else 1 end as ordinal
           from task t left join keyed_task k on k.task_id = t.id
             left join attempt a on a.task_id = t.id and a.number = t.attempt and t.state = 'FAILED'
@@ -32,14 +32,18 @@ grant execute on function escapement.internal_lock_tasks to escapement_operator;
 
 -- The number of undecided requests that match; null matches anything. With a reason, it cancels the
 -- latest 10,000 of them, and returns how many.
+drop function if exists escapement.internal_cancel_undecided(text, text, text, text, text, text);
 create or replace function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text,
-  p_id_prefix text, p_key text, p_reason text) returns bigint
+  p_id_prefix text, p_key text, p_reason text, p_topic text default null) returns bigint
 language sql security definer set search_path = escapement, pg_temp as $$
   with matching as materialized (
     select id from enqueued e
     where not cancelled and (kind = p_kind and tenant = p_tenant and source = p_source
         and starts_with(event_id, p_id_prefix)) is not false
-      and (p_key is null or subject = p_key and key_hash is not null)
+      and case when p_topic is null then p_key is null or subject = p_key and key_hash is not null
+               when kind in (select name from kind where topics is not null) then (
+                 select covers_kind(p_topic, target[1]) and (p_key is null or target[2] = p_key)
+                 from internal_record_target(content_type, value) target) end
       and (retry_of is not null or not exists (
         select from intent where namespace = namespace_of(e) and event_id = e.event_id offset 0))
     order by id desc limit case when p_reason is not null then 10000 end

@@ -44,6 +44,7 @@ begin
   -- A failed task remembers the cancellation, so that it is not retried.
   elsif c_result = 'REQUESTED' or t.state = 'FAILED' and not (p_unstarted_only is true and was_claimed(t)) then
     update task set cancel_requested = true where id = p_task;
+    delete from failed_record where task_id = p_task;
   end if;
   return record_action('cancel',
     concat(coalesce(p_source, i.namespace) || '|' || i.event_id || '#', p_task), p_reason, c_result);

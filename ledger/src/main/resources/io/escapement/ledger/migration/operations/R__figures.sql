@@ -7,7 +7,9 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   from problems() group by severity, problem
   union all
   select 'oldest.due.seconds', 'Lateness of the oldest runnable task', array['queue', q.queue],
-         coalesce(extract(epoch from now() - min(u.due_since)), 0)
+         coalesce(extract(epoch from now() - least(min(u.due_since), (
+           select min((select min(due_at) from deferred where topic_id = f.id and partition = -1 and due_at <= now()))
+           from refused_topic f where (select queue from kind where name = f.kind) = q.queue))), 0)
   from queues q left join lateral unserved(q.queue, '{}', '{}', (select reached_lanes())) u on true
   group by q.queue
   union all

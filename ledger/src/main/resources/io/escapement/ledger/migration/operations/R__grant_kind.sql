@@ -23,6 +23,7 @@ begin
   insert into kind_grant values (p_login, p_kind, p_enqueue, p_claim, true)
   on conflict (login, pattern) do update
   set may_enqueue = p_enqueue, may_claim = p_claim, may_read = true, source = null;
+  delete from topic_grant where login = p_login and p_enqueue and covers_kind(p_kind, kind);
   perform record_action('grant_kind', p_login || '|' || p_kind, p_reason,
     concat_ws(' ', 'GRANTED', case when p_enqueue then 'enqueue' end,
       case when p_claim then 'claim' end, 'read'));

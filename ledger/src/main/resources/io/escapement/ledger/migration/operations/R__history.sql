@@ -128,6 +128,7 @@ begin
            case when name in ('CLAIMED', 'CANCELLING') then concat('by ', t.lease_owner, ' until ', iso(t.lease_until))
                 when name = 'PARKED' then 'waits for an operator: escapement settle'
                 when name = 'QUARANTINED' then 'waits for an operator: escapement failures'
+                when t.record_due is not null and record_wait(t) is not null then record_wait(t)
                 when name = 'DEFERRED' then 'waits until it is due and ingest has caught up'
                 when name = 'FOLLOWER' then key_wait(t)
                 when name in ('SCHEDULED', 'UNKNOWN') then case when t.due_at > now() then 'waits until it is due'

@@ -38,7 +38,10 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 begin
   perform raise_fault('suspend', 'there is no external channel ' || coalesce(p_channel, '<NULL>'))
   where not exists (select from channel where name = p_channel and contract <> 'TRANSACTIONAL');
-  if is_restricted('claim') and (
+  if is_restricted('claim') and exists (select from kind where name = p_channel and topics is not null) then
+    raise exception 'suspend: all publishers share the Kafka channel %; an operator can pause it', p_channel
+      using errcode = '28000';
+  elsif is_restricted('claim') and (
     select bool_and(may_use_kind('claim', kind)) from route where channel = p_channel) is not true then
     raise exception 'suspend: % may not claim every kind of channel %; an operator can pause it',
       session_user, p_channel using errcode = '28000';

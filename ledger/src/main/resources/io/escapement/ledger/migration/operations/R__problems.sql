@@ -20,6 +20,7 @@ as $$
     select split_part(o.name, ' to ', 1) as channel, min(o.name) as name, min(r.seen_at) as since
     from running r cross join lateral unnest(r.outages) o(name) group by 1
   ),
+  of_records as materialized (select * from record_problems()),
   reached as materialized (select reached_lanes() as lanes),
   -- The oldest due task of each kind and channel that is not paused.
   due as materialized (
@@ -82,6 +83,9 @@ as $$
       (1, 'ACT', 'KAFKA_BLOCKED', 'an open Kafka transaction blocks ', 'blocks (\S+) at'),
       (6, 'LOOK', 'NOT_PUBLISHED', 'can''t publish to ', ' to ([^:]+): '))
       f(rank, severity, problem, beginning, subject) on starts_with(t.trouble, f.beginning)
+    where not exists (select from of_records r where starts_with(r.detail, split_part(t.trouble, '; to fix it: ', 1)))
+    union all
+    select case problem when 'RECORD_REPLACED' then 14 else 6 end, 'LOOK', * from of_records
     union all
     select 2, 'ACT', 'NO_' || upper(p.part), p.part,
            (select max(seen_at) from silent s where s.part = p.part),

@@ -56,18 +56,20 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
             event_id)
    from enqueued where retry_at is not null order by retry_at limit 5)
   union all
-  -- A producer gets a receipt, but an application that enqueues may not notice a refusal for a long
-  -- time.
+  -- The sender of a request reads its receipt. An application that enqueues, or the producer of a
+  -- delayed record, may not notice a refusal for a long time.
   select 'REFUSED', coalesce(nullif(k.name, ''), 'unknown kind'), r.at,
-         format('%s were refused; the latest is %s of %s (%s): %s', w.what, r.event_id, r.source,
-           r.decision, r.reason),
-         'correct the sender and send them again; to list them: table escapement.refusals;'
+         format('%s were refused; the latest is %s of %s (%s): %s',
+           case when delayed then 'delayed records' else w.what end, r.event_id, r.source, r.decision, r.reason),
+         case when delayed then 'remove the cause and send their dead letters again'
+           else 'correct the sender and send them again' end || '; to list them: table escapement.refusals;'
   from (select name from kind union all select '') k
     cross join (values (true, 'enqueued requests', interval '1 day'),
                        (false, 'requests from Kafka', interval '1 hour')) w(enqueued, what, shown)
     cross join lateral (select * from refusal r where r.enqueued = w.enqueued and r.kind = k.name
                         order by r.id desc limit 1) r
-  where r.at > now() - w.shown
+    cross join is_delayed_record(r.source, substr(r.source, 2)) delayed
+  where r.at > now() - case when delayed then interval '1 day' else w.shown end
   union all
   select 'TASKS_DEFERRED', p.topic || '-' || p.partition, d.due_at,
          format('delayed tasks are due and wait until ingest has caught up with partition %s of %s',

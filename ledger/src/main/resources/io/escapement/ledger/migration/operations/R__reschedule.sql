@@ -16,7 +16,7 @@ as $$
 declare
   t constant task := lock_task(p_task);
   c_state constant text := internal_state(t);
-  c_due constant timestamptz := greatest(p_due, clock_timestamp());
+  v_due timestamptz := greatest(p_due, clock_timestamp());
   c_result constant text := case
     when t.id is null then 'NOT_FOUND'
     when c_state in ('CLAIMED', 'CANCELLING') then 'RUNNING'
@@ -27,13 +27,19 @@ begin
   perform require_due(p_due);
   -- A record that is due and stays due keeps its position in its key.
   if c_result = 'RESCHEDULED' and t.record_due is not null and greatest(p_due, t.record_due) > clock_timestamp() then
-    update task set record_due = c_due where id = p_task;
+    -- Records that are moved to one time keep the order of the moves.
+    if exists (select from task where record_key = t.record_key and state <= 'CLAIMED' and record_due = v_due and id <> p_task) then
+      v_due := (select record_due + interval '1 microsecond' from task
+                where record_key = t.record_key and state <= 'CLAIMED' and record_due < v_due + interval '10 milliseconds'
+                order by record_due desc limit 1);
+    end if;
+    update task set record_due = v_due where id = p_task;
   end if;
   if c_result = 'RESCHEDULED' and c_state in ('DEFERRED', 'FOLLOWER') then
-    update deferred set due_at = c_due where task_id = p_task;
-    perform reschedule_follower(p_task, c_due);
+    update deferred set due_at = v_due where task_id = p_task;
+    perform reschedule_follower(p_task, v_due);
   elsif c_result = 'RESCHEDULED' then
-    update task set due_at = greatest(c_due, case when uncertain then query_from(id, channel) end) where id = p_task;
+    update task set due_at = greatest(v_due, case when uncertain then query_from(id, channel) end) where id = p_task;
     insert into outbox (events) select task_hint(x) from task x where id = p_task;
   end if;
   return record_action('reschedule', p_task || '/' || coalesce(p_attempt::text, ''), p_reason, c_result);

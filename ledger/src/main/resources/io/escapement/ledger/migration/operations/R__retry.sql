@@ -9,15 +9,15 @@ language sql stable set search_path = escapement, pg_temp as $$
         (i.event_id, regexp_replace(i.event_id, '(~[0-9a-f]{15}|/retry-[0-9]+)$', '')))
     or k.key_mode = 'REPLACE' and i.subject is not null and (
       i.id is distinct from
-        (select (r.t).intent_id from key_predecessors(key_of(k, i.tenant, i.subject), i.kind) r limit 1)
+        (select (r.t).intent_id from key_predecessors(subject_key(k, i.tenant, i.subject, i.namespace, i.content_type), i.kind) r limit 1)
       -- A cancellation that arrived after the record had failed is the key's head, but not a
       -- predecessor.
       or k.topics is not null and exists (
-        select from head_of(key_of(k, i.tenant, i.subject)) h
+        select from head_of(subject_key(k, i.tenant, i.subject, i.namespace, i.content_type)) h
         where (select intent_id from task where id = h.task_id) <> i.id)
       or exists (select from enqueued e
                  where e.tenant = i.tenant and e.key_hash = enqueued_key_hash(k, i.subject)
-                   and e.kind = i.kind and not e.cancelled and not exists (
+                   and e.kind = i.kind and (k.topics is null or e.source = i.namespace) and not e.cancelled and not exists (
                      select from intent where namespace = e.source and event_id = e.event_id offset 0)));
 $$;
 
@@ -74,10 +74,11 @@ begin
   if result = 'COPIED' then
     -- A transaction whose snapshot hides the retry then fails when it locks the task.
     update task set attempt = attempt where id = p_task;
+    delete from failed_record where task_id = p_task;
     insert into enqueued (source, event_id, tenant, kind, subject, due_at, max_attempts, content_type,
       value, key_hash, retry_of, schedule, enqueued_at)
     values (i.namespace, i.event_id, i.tenant, i.kind, i.subject, now(), t.max_attempts,
-      i.content_type, i.value, enqueued_key_hash(k, i.subject), t.id, t.schedule, now())
+      i.content_type, i.value, coalesce(enqueued_key_hash(k, i.subject), t.record_key), t.id, t.schedule, now())
     returning event_id into copy_id;
   end if;
   perform record_action('retry', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,

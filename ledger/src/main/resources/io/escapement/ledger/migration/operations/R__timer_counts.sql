@@ -125,11 +125,13 @@ create or replace view escapement.waiting_counts as
   select queue, kind, channel, 'UNKNOWN', count(*), 0, null
   from escapement.task where state = 'UNKNOWN' and due_at is null group by 1, 2, 3
   union all
-  select t.queue, t.kind, t.channel, t.state, count(*), 0, null
+  -- Those with a key are among the timers. The records of refused topics count as due.
+  select t.queue, t.kind, t.channel, t.state, count(*) filter (where t.key_hash is null),
+         count(*) filter (where d.partition = -1 and d.due_at <= now()), min(d.due_at) filter (where d.partition = -1)
   from escapement.deferred d
     cross join lateral (select queue, kind, channel, state, key_hash from escapement.task
                         where id = d.task_id offset 0) t
-  where t.key_hash is null
+  where t.key_hash is null or d.partition = -1
   group by 1, 2, 3, 4
   union all
   select l.*, 0, (

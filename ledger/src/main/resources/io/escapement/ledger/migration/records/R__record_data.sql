@@ -1,9 +1,14 @@
 -- The data of a Kafka channel's task is its record, as JSON; the Java class RecordJson reads the same.
 
--- Whether ingest has made a request from a record of the delayed topic.
+-- Whether ingest has made a request from a record of one of the two delayed topics.
 create or replace function escapement.is_delayed(content_type text) returns boolean
 language sql immutable parallel safe
 return content_type = 'application/vnd.escapement.delayed+json';
+
+-- The same for a request of the topic p_topic that ingest may have refused, and so has no content type.
+create or replace function escapement.is_delayed_record(p_source text, p_topic text) returns boolean
+language sql immutable parallel safe
+return p_source = '/' || p_topic and (p_topic like '%.later' or p_topic like '%.delayed');
 
 create or replace function escapement.no_kafka_channel(p_name text) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -83,54 +88,68 @@ exception when data_exception then
   return 'data: ' || sqlerrm;
 end $$;
 
--- The hash of a valid record's topic and key; null without a key. It is odd, like enqueued_key_hash().
+-- The hash of a record's topic and key; null without a key. It is odd, like enqueued_key_hash().
+create or replace function escapement.record_key_hash(p_tenant text, p_kind text, p_topic text, p_key bytea)
+returns bigint
+language sql stable parallel safe
+return hashtextextended(encode(p_key, 'hex'), hashtextextended(concat_ws(chr(1), p_tenant, p_kind, p_topic), 0)) | 1;
+
+-- record_key_hash() of a valid record.
 create or replace function escapement.record_key_of(p_tenant text, p_kind text, p_content_type text,
   p_value bytea) returns bigint
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
   c_record constant jsonb := record_of(p_content_type, p_value);
 begin
-  return hashtextextended(encode(record_bytes(c_record, 'key'), 'hex'),
-    hashtextextended(concat_ws(chr(1), p_tenant, p_kind, c_record ->> 'topic'), 0)) | 1;
+  return record_key_hash(p_tenant, p_kind, c_record ->> 'topic', record_bytes(c_record, 'key'));
 end $$;
 
--- The value that a record of the delayed topic had, for its dead letter.
-create or replace function escapement.delayed_value(p_value bytea) returns bytea
+-- The topic and the key of a record, for people. A binary key is "base64:" and its Base64. It reads no
+-- table, and views call it with their reader's rights.
+create or replace function escapement.internal_record_target(p_content_type text, p_value bytea) returns text[]
+language plpgsql stable security definer set search_path = escapement, pg_temp as $$
+declare
+  c_record constant jsonb := record_of(p_content_type, p_value);
+begin
+  return array[c_record ->> 'topic', coalesce(c_record ->> 'key', 'base64:' || (c_record ->> 'key_base64'))];
+end $$;
+grant execute on function escapement.internal_record_target to public, escapement_operator, escapement_reader;
+
+-- The hashes of the keys that a person can mean by p_key.
+create or replace function escapement.record_keys_named(p_tenant text, p_kind text, p_topic text, p_key text)
+returns bigint[]
+language sql stable parallel safe
+return array[escapement.record_key_hash(p_tenant, p_kind, p_topic, convert_to(p_key, 'UTF8')),
+  case when p_key ~ '^base64:([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$'
+    then escapement.record_key_hash(p_tenant, p_kind, p_topic, decode(substr(p_key, 8), 'base64')) end];
+
+-- The target topic of a task; null if it is not a record.
+create or replace function escapement.record_topic_of(t escapement.task) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return case when p_value <> '' then coalesce(record_bytes(convert_from(p_value, 'UTF8')::jsonb, 'value'), '') end;
+  if t.record_topic is not null or t.record_due is null then
+    return t.record_topic;
+  end if;
+  return (select record_of(content_type, value) ->> 'topic' from intent where id = t.intent_id);
+end $$;
+
+-- The value that a delayed record had, for its dead letter. On the topic "delayed", only a cancellation
+-- has none.
+create or replace function escapement.dead_letter_value(p_source text, p_value bytea) returns bytea
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return case when p_value <> '' then coalesce(record_bytes(convert_from(p_value, 'UTF8')::jsonb, 'value'),
+    case when p_source not like '%.later' then ''::bytea end) end;
 exception when data_exception or program_limit_exceeded then
   return p_value; -- another request with that content type
 end $$;
 
--- Runs after validate_requests() if a batch has records. Sets each record's key, and flags
--- cancellations.
-create or replace function escapement.prepare_records(inout requests escapement.request[],
-  inout verdicts escapement.verdict[])
-language plpgsql stable set search_path = escapement, pg_temp as $$
-declare
-  v_keys bigint[] := '{}';
-  r request;
-  v verdict;
+-- Remembers the records among some tasks that have just failed, for problems().
+create or replace function escapement.note_failed_records(p_tasks bigint[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
 begin
-  for i in 1 .. cardinality(verdicts) loop
-    v := verdicts[i];
-    continue when v.record_due is null;
-    r := requests[i];
-    if r.value = '' then
-      r.cancelled := true;
-      requests[i] := r;
-      continue;
-    end if;
-    v.record_key := record_key_of(r.tenant, r.kind, r.content_type, r.value);
-    continue when v.record_key is null;
-    -- The records of a key share a slot, so one dispatcher gets their hints. first_of_key keeps a
-    -- small record from overtaking one that waits for room.
-    v.slot := (v.record_key >> 8) & 255;
-    if v.key_hash is null then
-      v_keys[i] := v.record_key;
-      v.first_of_key := array_position(v_keys, v.record_key);
-    end if;
-    verdicts[i] := v;
-  end loop;
+  insert into failed_record (task_id, topic)
+  select t.id, record_topic_of(t) from task t
+  where t.id = any(p_tasks) and t.state = 'FAILED' and t.record_due is not null and not t.cancel_requested
+  on conflict do nothing;
 end $$;

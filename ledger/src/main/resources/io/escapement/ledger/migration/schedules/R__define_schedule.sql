@@ -40,6 +40,7 @@ language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   perform raise_fault(concat('schedule ', s.name),
     schedule_fault(s, (select k from kind k where name = s.kind), (select l from ledger l)));
+  perform require_topic(s.kind, null, s.value) from kind where name = s.kind and topics is not null;
 end $$;
 
 -- Locks a schedule that the session's login may change. All fields are null if there is none.

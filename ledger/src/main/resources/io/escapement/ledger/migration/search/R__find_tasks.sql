@@ -1,6 +1,8 @@
 -- The sections that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
 -- section in which an earlier page has ended.
-create or replace function escapement.list_sections(f escapement.task_filter, p_resumed text)
+drop function if exists escapement.list_sections(escapement.task_filter, text),
+  escapement.matching_entries(escapement.list_entry[], escapement.task_filter, int);
+create or replace function escapement.list_sections(f escapement.task_filter, p_topic text, p_resumed text)
 returns text[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
@@ -20,9 +22,14 @@ begin
   if c_sections is null then
     raise exception 'state: % is none of all, outstanding, waiting, due, scheduled, running, retrying, parked, quarantined, finished, done, failed, cancelled and suppressed',
       to_json(cut(f.state, 255)) using errcode = '22023';
-  elsif f.key is not null then
-    return case when c_sections = '{ended}' then c_sections
-                when f.state = 'all' then '{key,ended}' else '{key}' end;
+  elsif f.key is not null and c_sections = '{ended}' then
+    return c_sections;
+  elsif f.key is not null and p_topic not like '%*' then
+    return 'record'::text || array(select s from unnest(c_sections) s where s in ('quarantined', 'ended'));
+  elsif f.key is not null and p_topic is null then
+    -- No index has the target key without its topic.
+    return 'key'::text || array(select s from unnest(c_sections) s where s = 'ended' or exists (
+      select from kind where topics is not null and name = coalesce(f.kind, name)));
   elsif p_resumed is not null then
     return case when p_resumed = any(c_by_id) then c_by_id else c_sections end;
   elsif f.id_prefix is null then
@@ -38,9 +45,9 @@ begin
   return c_by_id;
 end $$;
 
--- The first p_limit of some entries whose tasks match a filter.
+-- The first p_limit of some entries of a section whose tasks match a filter.
 create or replace function escapement.matching_entries(p_entries escapement.list_entry[],
-  f escapement.task_filter, p_limit int) returns escapement.list_entry[]
+  p_section text, f escapement.task_filter, p_topic text, p_limit int) returns escapement.list_entry[]
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_bitmapscan = off set jit = off
   -- a custom plan reads only what the filter needs
@@ -66,7 +73,14 @@ begin
         and (f.state <> 'due' or t.due_at <= now())
         and (f.kind is null or t.kind = f.kind) and (f.tenant is null or t.tenant = f.tenant)
         and (f.channel is null or t.channel = f.channel)
-        and (f.key is null or t.key_hash is not null and i.subject = f.key)
+        and case when p_topic is not null then t.record_due is not null and is_record_for(t, p_topic, f.key)
+                 when f.key is null then true
+                 when t.key_hash is not null and i.subject = f.key
+                 -- The section "key" has them all, except the records whose subject belongs to their source.
+                 then p_section in ('key', 'ended') or t.record_due is not null
+                   and t.key_hash <> (select key_of(k, t.tenant, f.key) from kind k where name = t.kind)
+                 else t.record_due is not null and (is_record_for(t, null, f.key)
+                   or i.subject = 'escapement-id:' || t.record_topic || '/' || f.key) end
         and (f.id_prefix is null or starts_with(i.event_id, f.id_prefix))
         and (f.source is null or i.namespace = f.source or starts_with(i.namespace, 'escapement:')
           and exists (select from intent_source s
@@ -83,13 +97,16 @@ end $$;
 
 -- One page of the tasks that match all given filters; task_summaries describes them. p_state is a
 -- status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
+-- p_topic is the target topic of records, or a prefix followed by *. With it, p_key is their target key.
+-- Without it, p_key is a request's subject, or a record's target key or escapement-id.
 --
 -- A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 -- Unless next_page is null, pass it as p_after with the same filters to go on.
+drop function if exists escapement.find_tasks(text, text, text, text, text, text, text, text, text, int);
 create or replace function escapement.find_tasks(p_state text default 'all', p_kind text default null,
   p_tenant text default null, p_source text default null, p_id_prefix text default null,
   p_key text default null, p_channel text default null, p_failure text default null,
-  p_after text default null, p_limit int default 50)
+  p_after text default null, p_limit int default 50, p_topic text default null)
 returns table (tasks bigint[], next_page text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
   set enable_mergejoin = off set jit = off
@@ -100,7 +117,8 @@ declare
   f constant task_filter := (lower(coalesce(p_state, 'all')), p_kind, p_tenant, p_source,
     nullif(p_id_prefix, ''), p_key, p_channel, p_failure);
   c_resumed constant text := split_part(p_after, ':', 1);
-  c_sections constant text[] := list_sections(f, c_resumed);
+  c_sections constant text[] := list_sections(f, p_topic, c_resumed);
+  v_records task_filter := f;
   v_first int := case when p_after is null then 1 else array_position(c_sections, c_resumed) end;
   v_section text;
   v_after list_entry;
@@ -119,14 +137,19 @@ begin
   perform raise_fault('after', 'not a position in this list; start at its first page') where v_first is null;
 
   tasks := '{}';
+  if f.kind is null and coalesce(p_topic, f.key) is not null then
+    v_records.kind := (select min(name) from kind where topics is not null having count(*) = 1);
+  end if;
   <<sections>>
   foreach v_section in array c_sections[v_first:] loop
     loop
       v_entries := case v_section
         when 'requests' then request_entries(f, v_after, v_step)
         when 'notifications' then notification_entries(f, v_after, v_step)
-        else merged_entries(v_section, f, v_after, v_step) end;
-      foreach v_entry in array matching_entries(v_entries, f, p_limit + 1 - cardinality(tasks)) loop
+        when 'record' then record_entries(f, p_topic, v_after, v_step)
+        else merged_entries(v_section, case when p_topic is null and v_section in ('key', 'ended') then f else v_records end,
+          v_after, v_step) end;
+      foreach v_entry in array matching_entries(v_entries, v_section, f, p_topic, p_limit + 1 - cardinality(tasks)) loop
         if cardinality(tasks) = p_limit then
           next_page := v_last_found;
           exit sections;

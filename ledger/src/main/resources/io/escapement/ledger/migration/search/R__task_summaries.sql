@@ -21,7 +21,11 @@ create or replace view escapement.task_summaries as
          (select r.copy_id from escapement.retried_task r where r.id = t.id and t.state = 'FAILED'),
          t.key_hash is not null and t.state < 'DONE' and (
            select k.next_due_at from escapement.keyed_task k where k.task_id = t.id) is not null
-           as has_followers
+           as has_followers,
+         case when t.record_due is not null then
+           coalesce(t.record_topic, (escapement.internal_record_target(i.content_type, i.value))[1]) end as topic,
+         case when t.record_key is not null then (escapement.internal_record_target(i.content_type, i.value))[2] end
+           as target_key
   from escapement.task t
     left join escapement.intent i on i.id = t.intent_id
     left join lateral (

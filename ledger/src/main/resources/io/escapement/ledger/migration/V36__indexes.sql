@@ -8,3 +8,12 @@ drop index concurrently if exists escapement.effect_of_worker;
 create index concurrently effect_of_worker on escapement.effect (queue, xact) where queue is not null;
 drop index concurrently if exists escapement.task_claimed;
 drop index concurrently if exists escapement.task_expiring_waiting;
+
+drop index concurrently if exists escapement.task_cancellable_record;
+create index concurrently task_cancellable_record on escapement.task (record_due)
+  where key_hash is not null and record_due is not null and state = 'SCHEDULED';
+
+-- With an expression, so that the planner can't use it instead of the primary key.
+drop index concurrently if exists escapement.deferred_order;
+create index concurrently deferred_order on escapement.deferred (topic_id, partition, due_at, (task_id + 0));
+drop index concurrently if exists escapement.deferred_due;

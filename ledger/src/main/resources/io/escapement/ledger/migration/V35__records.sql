@@ -1,0 +1,68 @@
+-- The target topic of a record. It is null in those that earlier releases have admitted.
+alter table escapement.task add column record_topic text;
+alter type escapement.verdict add attribute record_topic text;
+
+-- See records/R__record_sources.sql.
+create table escapement.record_source (
+  -- "/" and the name of the topic.
+  source        text primary key,
+  -- Null until an ingest process keeps it current.
+  read_until    timestamptz,
+  -- A partition that ingest has not read to its end.
+  behind        int,
+  -- The latest replacement that has changed a record's target topic.
+  retargeted    text,
+  retargeted_at timestamptz
+) with (fillfactor = 10);
+comment on table escapement.record_source is
+  'The topics of delayed records. Ingest has read all that they received before read_until.';
+
+create table escapement.latest_record (
+  key_hash  uuid not null,
+  topic_id  uuid not null,
+  partition int not null,
+  "offset"  bigint not null,
+  source    text not null,
+  event_id  text not null,
+  -- The record's timestamp, in microseconds since 1970.
+  issued    bigint not null,
+  -- The task that it has cancelled before its turn, while its partition was held.
+  replaced  bigint,
+  seen_at   timestamptz not null default clock_timestamp(),
+  primary key (key_hash, topic_id, partition)
+) with (autovacuum_vacuum_cost_delay = 0, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
+create index latest_record_age on escapement.latest_record (source, seen_at);
+comment on table escapement.latest_record is
+  'The last record of each id in each partition, while an earlier one of that id may still be undecided.';
+
+-- See records/R__refused_topics.sql.
+create table escapement.refused_topic (
+  -- Its records are in "deferred" with this topic_id, and the partition -1.
+  id         uuid primary key,
+  kind       text not null,
+  topic      text not null,
+  problem    text not null,
+  refused_at timestamptz not null,
+  probe_at   timestamptz not null,
+  -- Since when it seems to take records again.
+  opened_at  timestamptz,
+  -- How often that has turned out wrong.
+  relapses   int not null default 0
+);
+comment on table escapement.refused_topic is 'The target topics that Kafka does not let a channel write.';
+
+create table escapement.failed_record (
+  task_id   bigint primary key,
+  topic     text not null,
+  failed_at timestamptz not null default now()
+);
+comment on table escapement.failed_record is
+  'The failed records that nobody has retried, replaced or cancelled. Retention keeps their tasks.';
+
+create table escapement.topic_grant (
+  login  name not null,
+  kind   text not null,
+  topics text[] not null,
+  primary key (login, kind)
+);
+comment on table escapement.topic_grant is 'The logins that may publish only to some topics of a Kafka channel.';

@@ -1,0 +1,258 @@
+-- A cancellation or replacement that was in Kafka before a record's due time must win, in whichever
+-- partition it is. So a record with an id is not claimed until ingest has read its whole topic up to
+-- that time. And because partitions are read at different speeds, a record can be admitted after the
+-- one that replaces it; latest_record remembers that one. See docs/internals/publishing.md.
+
+-- How long a due record waits for ingest at most.
+create or replace function escapement.longest_read_wait() returns interval
+language sql immutable parallel safe
+return interval '5 minutes';
+
+-- The partition that a due record waits for, or -1 if none is known; null if it does not wait. A
+-- record without a delay can't be cancelled before its due time.
+create or replace function escapement.unread_partition(t escapement.task) returns int
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return (select coalesce(s.behind, -1)
+          from (select namespace, issued_at, accepted_at from intent where id = t.intent_id offset 0) i
+            join record_source s on s.source = i.namespace
+          where s.read_until < t.record_due and t.record_due > i.issued_at
+            and greatest(t.record_due, i.accepted_at) > now() - longest_read_wait());
+end $$;
+
+-- The known record that was sent after one with the same id. Within a partition the offsets decide,
+-- and otherwise the timestamps.
+create or replace function escapement.later_record(p_key uuid, p_topic_id uuid, p_partition int,
+  p_offset bigint, p_issued bigint) returns setof escapement.latest_record
+language sql stable
+begin atomic
+  select * from escapement.latest_record l
+  where l.key_hash = p_key
+    and case when (l.topic_id, l.partition) = (p_topic_id, p_partition) then l."offset" > p_offset
+             else l.issued > p_issued end
+  limit 1;
+end;
+
+-- Cancels the undecided records that a later one has overtaken. They lose their key, so that they
+-- replace nothing. It locks the budgets, so that concurrent admissions see each other's records.
+create or replace function escapement.cancel_overtaken(p_partitions escapement.batch_partition[],
+  inout requests escapement.request[], inout verdicts escapement.verdict[])
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  r request;
+  v verdict;
+  f record;
+begin
+  perform lock_budgets();
+  for f in
+    with batch as materialized (
+      select u.ord, u.key_hash, u.partition_index, u.record_offset, u.issued, u.source, u.event_id
+      from unnest(requests, verdicts) u
+      where u.decision is null and u.obstacle is null and u.key_hash is not null and is_delayed(u.content_type)
+        and p_partitions[u.partition_index].topic_id is not null
+    )
+    select b.ord, coalesce(l.source || '|' || l.event_id, case
+             when b.last_issued > b.issued and b.last_partition <> b.partition_index then b.last_id end) as later
+    from (select *, first_value(issued) over w as last_issued, first_value(partition_index) over w as last_partition,
+                 first_value(source || '|' || event_id) over w as last_id
+          from batch window w as (partition by key_hash order by issued desc, ord desc)) b
+      left join lateral later_record(b.key_hash, p_partitions[b.partition_index].topic_id,
+        p_partitions[b.partition_index].partition, b.record_offset, b.issued) l on true
+  loop
+    continue when f.later is null;
+    r := requests[f.ord];
+    v := verdicts[f.ord];
+    r.cancelled := true;
+    r.cancel_reason := 'replaced by ' || f.later;
+    v.reason := 'already ' || r.cancel_reason;
+    v.key_hash := null;
+    requests[f.ord] := r;
+    verdicts[f.ord] := v;
+  end loop;
+end $$;
+
+-- What the receipt of an accepted record with an id says about the id's earlier record. The
+-- replacements of the batch are written. p_ahead is the task that it has cancelled before its turn.
+create or replace function escapement.replacement_text(v escapement.verdict, p_cancels boolean, p_ahead bigint)
+returns text
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  c_verb constant text := case when p_cancels then 'cancelled' else 'replaced' end;
+  c_intent constant bigint := coalesce(v.rivals[1].intent, nullif(v.survivors[1].intent, v.intent));
+  t record;
+begin
+  if c_intent is null and p_ahead is null then
+    return 'nothing was ' || c_verb;
+  end if;
+  select x.id, state_of(x) as state, v.rivals[1].intent is not null or p_ahead is not null as replaced into t from task x
+  where x.id = case when v.rivals[1].intent is null and p_ahead is not null then p_ahead
+                    else (select first_task from intent where id = c_intent) end;
+  return case
+    when t.state = 'DONE' then format('nothing was %s: task %s is already published', c_verb, t.id)
+    when t.replaced is not true then 'nothing was ' || c_verb
+    when t.state in ('CANCELLED', 'FAILED') then format('%s task %s', c_verb, t.id)
+    else format('task %s is being published, and is %s only if that fails', t.id, c_verb) end;
+end $$;
+
+-- Runs when the tasks of a batch with delayed records are written. Remembers the records with ids, and
+-- returns the verdicts with the reasons for their receipts.
+create or replace function escapement.note_delayed_records(p_partitions escapement.batch_partition[],
+  p_requests escapement.request[], p_verdicts escapement.verdict[]) returns escapement.verdict[]
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_with_ids int[];
+  v_earlier_topic text;
+  v_retargeted text;
+  v_source text;
+  p batch_partition;
+  r request;
+  v verdict;
+begin
+  foreach r in array p_requests loop
+    p := p_partitions[r.partition_index];
+    continue when (is_delayed(r.content_type) and p.topic_id is not null) is not true;
+    v := p_verdicts[r.ord];
+    if v.decision in ('tenant_full', 'global_full') then
+      v.reason := coalesce(v.reason, case v.decision
+        when 'tenant_full' then format('tenant: the budget of %s is full; raise it with set_tenant()', r.tenant)
+        else 'the ledger has no room for it; raise its budget with set_limits()' end);
+    elsif v.decision = 'accepted' and v.key_hash is not null then
+      v_with_ids := v_with_ids || r.ord;
+      v.reason := replacement_text(v, r.value = '', (
+        select replaced from latest_record
+        where (key_hash, topic_id, partition, "offset") = (v.key_hash, p.topic_id, p.partition, r.record_offset)));
+      if v.rivals[1].intent is not null then
+        v_earlier_topic := (select record_topic_of(t) from task t
+                            where id = (select first_task from intent where id = v.rivals[1].intent));
+        if v_earlier_topic <> v.record_topic then
+          v_source := r.source;
+          v_retargeted := format('the record %s for %s has replaced one for %s, because both have the key %L',
+            r.event_id, v.record_topic, v_earlier_topic, cut(r.subject, 255));
+        end if;
+      end if;
+    end if;
+    p_verdicts[r.ord] := v;
+  end loop;
+  if v_with_ids is null then
+    return p_verdicts;
+  end if;
+
+  with noted as (
+    insert into latest_record as l (key_hash, topic_id, partition, "offset", source, event_id, issued)
+    select distinct on (1, 2, 3) p_verdicts[n].key_hash, p_partitions[p_requests[n].partition_index].topic_id,
+           p_partitions[p_requests[n].partition_index].partition, p_requests[n].record_offset,
+           p_requests[n].source, p_requests[n].event_id, p_requests[n].issued
+    from unnest(v_with_ids) n order by 1, 2, 3, 4 desc
+    on conflict (key_hash, topic_id, partition) do update
+    set "offset" = excluded."offset", event_id = excluded.event_id, issued = excluded.issued, replaced = null,
+        seen_at = excluded.seen_at
+    returning source
+  )
+  insert into record_source (source)
+  select distinct source from noted n where not exists (select from record_source s where s.source = n.source);
+  if v_retargeted is not null then
+    update record_source set retargeted = v_retargeted, retargeted_at = now() where source = v_source;
+  end if;
+  return p_verdicts;
+end $$;
+
+-- Applies the cancellations and replacements that a held partition has behind its position. They cancel
+-- the earlier record of their id now, which makes room, and are admitted in their turn.
+create or replace function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition int,
+  p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[],
+  p_issued bigint[]) returns void
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+as $$
+declare
+  c_position constant bigint := (
+    select position from ingest_position where topic_id = p_topic_id and partition = p_partition for update);
+  v_earlier rival;
+  r record;
+begin
+  perform lock_budgets();
+  for r in
+    select u.*, key_of(k, u.tenant, u.subject) as key_hash
+    from unnest(p_offset, p_source, p_event_id, p_tenant, p_kind, p_subject, p_issued)
+        u("offset", source, event_id, tenant, kind, subject, issued)
+      join kind k on k.name = u.kind and k.topics is not null
+    where u."offset" >= c_position order by u."offset"
+  loop
+    continue when exists (select from later_record(r.key_hash, p_topic_id, p_partition, r."offset", r.issued));
+    v_earlier := find_predecessor(r.key_hash, r.kind);
+    if v_earlier.bytes is not null then
+      perform cancel_locked(array[v_earlier.task], array['replaced by ' || r.source || '|' || r.event_id], 'REPLACED');
+    elsif v_earlier.waits_since is not null then
+      insert into key_slip (key_hash, replaced) values (r.key_hash, v_earlier.task);
+    end if;
+    insert into latest_record as l (key_hash, topic_id, partition, "offset", source, event_id, issued, replaced)
+    values (r.key_hash, p_topic_id, p_partition, r."offset", r.source, r.event_id, r.issued,
+      case when v_earlier.waits_since is not null then v_earlier.task end)
+    on conflict (key_hash, topic_id, partition) do update
+    set "offset" = excluded."offset", event_id = excluded.event_id, issued = excluded.issued,
+        replaced = coalesce(excluded.replaced, l.replaced), seen_at = excluded.seen_at;
+    insert into record_source (source)
+    select r.source where not exists (select from record_source where source = r.source);
+  end loop;
+end $$;
+grant execute on function escapement.internal_read_records_ahead to escapement_ingest;
+
+-- For each topic of delayed records, when ingest should next find out how far it has read: at the due
+-- time of a record with an id, or to forget the rows of latest_record. Null if there is no need.
+create or replace function escapement.record_source_checks()
+returns table (source text, check_at timestamptz)
+language sql stable
+begin atomic
+  select s.source, case when s.read_until is null then now() else least(
+           (select t.record_due from escapement.task t
+            where t.key_hash is not null and t.record_due > s.read_until and t.state = 'SCHEDULED'
+            order by t.record_due limit 1),
+           (select greatest(l.seen_at, s.read_until) + interval '250 milliseconds' from escapement.latest_record l
+            where l.source = s.source order by l.seen_at limit 1)) end
+  from escapement.record_source s;
+end;
+
+-- record_source_checks() with the database's time. From the first call on, records wait for their topics.
+create or replace function escapement.internal_record_sources()
+returns table (topic text, check_at timestamptz, clock timestamptz)
+language plpgsql security definer set search_path = escapement, pg_temp
+  -- see docs/decisions/0010
+  set enable_sort = off set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+begin
+  update record_source set read_until = 'epoch' where read_until is null;
+  return query select substr(c.source, 2), c.check_at, clock_timestamp() from record_source_checks() c;
+end $$;
+grant execute on function escapement.internal_record_sources to escapement_ingest;
+
+-- The caller has seen that a topic's partitions ended at the offsets p_ends, at the time p_at or later.
+-- Returns whether ingest has reached them all, and then stores p_at.
+create or replace function escapement.internal_records_read(p_topic text, p_topic_id uuid, p_partitions int[],
+  p_ends bigint[], p_at timestamptz) returns boolean
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+as $$
+declare
+  c_source constant text := '/' || p_topic;
+  v_behind int;
+  v_decided boolean;
+begin
+  select min(u.partition) filter (where coalesce(greatest(p.position, p.read_ahead_to), 0) < u.end_offset),
+         bool_and(coalesce(p.position, 0) >= u.end_offset) is not false
+    into v_behind, v_decided
+  from unnest(p_partitions, p_ends) u(partition, end_offset)
+    left join ingest_position p on p.topic_id = p_topic_id and p.partition = u.partition;
+
+  -- It waits for no admission, which may have locked both tables.
+  update record_source set behind = v_behind, read_until = case when v_behind is null then p_at else read_until end
+  where source = (select source from record_source where source = c_source for update skip locked)
+    and read_until < p_at and (v_behind is null or v_behind is distinct from behind);
+  if v_decided then
+    delete from latest_record where ctid = any(array(
+      select ctid from latest_record where source = c_source and seen_at < p_at
+      order by seen_at limit 10000 for update skip locked));
+  end if;
+  return v_behind is null;
+end $$;
+grant execute on function escapement.internal_records_read to escapement_ingest;

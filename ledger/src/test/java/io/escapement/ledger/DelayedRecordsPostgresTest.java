@@ -1,0 +1,331 @@
+package io.escapement.ledger;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.ledger.admission.Admission;
+import io.escapement.ledger.admission.AdmissionBatch;
+import io.escapement.ledger.admission.CatchUpCalls;
+import io.escapement.ledger.admission.PositionAdvance;
+import io.escapement.ledger.admission.PositionAdvance.WhenFull;
+import io.escapement.ledger.admission.RecordEnvelope;
+import io.escapement.ledger.admission.Submission;
+import io.escapement.ledger.outbox.OutboxEvent;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What the ledger does with the records of a delayed topic that has two partitions. */
+class DelayedRecordsPostgresTest {
+  private static final String TOPIC = "own.later";
+
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
+  @AutoClose private final OwnerSession sql = new OwnerSession(db);
+
+  private final CatchUpCalls catchUp = db.ingest().catchUp();
+  private final UUID topicId = UUID.randomUUID();
+  private final Instant start = Instant.now().minusSeconds(60);
+  private final Map<Integer, Long> ends = new HashMap<>();
+  private final Map<Integer, Long> positions = new HashMap<>();
+  private int sentSoFar;
+
+  /** Without a topic, it is a cancellation. Each is sent later than the one before. */
+  private record Sent(
+      int partition, long offset, Instant at, String id, String topic, String value) {
+    Submission.Request request(int index) {
+      String json =
+          "{'topic': '%s', 'value': %s}".formatted(topic, value == null ? null : "'" + value + "'");
+      return new Submission.Request(
+          index,
+          offset,
+          "/" + TOPIC,
+          partition + "-" + offset,
+          "acme",
+          "kafka",
+          id,
+          at,
+          topic == null ? null : at.plusSeconds(30),
+          null,
+          null,
+          "application/vnd.escapement.delayed+json",
+          topic == null ? new byte[0] : json.replace('\'', '"').getBytes(UTF_8),
+          RecordEnvelope.EMPTY,
+          Map.of());
+    }
+  }
+
+  @BeforeEach
+  void defineChannel() {
+    sql.run("select define_kafka_channel('kafka', '{orders, mails}')");
+  }
+
+  @AfterEach
+  void audit() {
+    assertThat(sql.run("select detail from audit()")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDueRecordWithAnIdWaitsUntilEveryPartitionIsRead(boolean ingestReports) {
+    admit(record(0, "a", "with id"), record(0, null, "without id"));
+    Sent cancellation = cancellation(1, "a");
+    if (!ingestReports) {
+      assertThat(claim())
+          .as("the negative control")
+          .containsExactlyInAnyOrder("with id", "without id");
+      return;
+    }
+    assertThat(catchUp.recordSources())
+        .singleElement()
+        .matches(one -> one.checkAt().isBefore(one.clock()));
+    assertThat(reportEnds()).isFalse();
+
+    assertThat(claim()).containsExactly("without id");
+    assertThat(sql.number("select max(attempt) from task where key_hash is not null")).isZero();
+    assertThat(problem("RECORDS_WAITING"))
+        .singleElement()
+        .asString()
+        .contains("partition 1 of " + TOPIC, "5 minutes");
+    assertThat(sql.run("select detail from history('/own.later', '0-0')").getLast())
+        .contains("its cancellation");
+
+    admit(cancellation);
+    assertThat(reportEnds()).isTrue();
+    assertThat(states()).containsExactly("0-0 CANCELLED", "0-1 CLAIMED", "1-0 CANCELLED");
+    assertThat(problem("RECORDS_WAITING")).isEmpty();
+    assertThat(sql.number("select count(*) from latest_record")).isZero();
+    assertThat(catchUp.recordSources().getFirst().checkAt()).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theWaitEndsWhenTheTopicIsReadOrAfterFiveMinutes(boolean read) {
+    admit(record(0, "a", "v"));
+    catchUp.recordSources();
+    assertThat(claim()).isEmpty();
+
+    if (read) {
+      reportEnds();
+    } else {
+      sql.run("update task set record_due = record_due - interval '5 min'");
+      sql.run(
+          "update intent set issued_at = issued_at - interval '5 min', accepted_at = accepted_at - interval '5 min'");
+    }
+
+    await().until(() -> claim().equals(List.of("v")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aCancellationWinsAlsoIfItsPartitionIsReadFirst(boolean inOneBatch) {
+    Sent record = record(0, "a", "v");
+    Sent cancellation = cancellation(1, "a");
+
+    if (inOneBatch) {
+      admit(cancellation, record);
+    } else {
+      admit(cancellation);
+      admit(record);
+    }
+
+    assertThat(states()).containsExactly("0-0 CANCELLED", "1-0 CANCELLED");
+    assertThat(reasons())
+        .containsExactly("nothing was cancelled", "already replaced by /own.later|1-0");
+  }
+
+  @Test
+  void anOlderRecordOfAnotherPartitionNeitherCancelsNorReplacesANewerOne() {
+    Sent old = record(0, "a", "old");
+    Sent cancellation = cancellation(0, "a");
+    admit(record(1, "a", "new"));
+    admit(old, cancellation);
+
+    assertThat(claim()).containsExactly("new");
+  }
+
+  @Test
+  void timestampsCountOnlyUntilTheTopicIsRead() {
+    admit(cancellation(1, "a"));
+    catchUp.recordSources();
+    reportEnds();
+    sentSoFar = -10;
+    admit(record(0, "a", "from a slow clock"));
+
+    assertThat(states()).contains("0-0 SCHEDULED");
+  }
+
+  @Test
+  void receiptsSayWhatWasCancelledOrReplaced() {
+    admit(record(0, null, "no id"), record(0, "a", "1"), record(0, "a", "2"));
+    admit(cancellation(0, "a"), cancellation(0, "a"));
+    admit(record(0, "b", "sent"));
+    claim();
+    admit(cancellation(0, "b"));
+    sql.run(
+        "select observe(array[id], array[attempt], '{ACCEPTED}') from task where state = 'CLAIMED'");
+    sql.run("select advance_keys(10)");
+    admit(cancellation(0, "b"));
+
+    assertThat(reasons())
+        .containsExactly(
+            null,
+            "nothing was replaced",
+            "replaced task " + task("0-1"),
+            "cancelled task " + task("0-2"),
+            "nothing was cancelled",
+            "nothing was replaced",
+            "task " + task("0-5") + " is being published, and is cancelled only if that fails",
+            "nothing was cancelled: task " + task("0-5") + " is already published");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"orders, 0", "mails, 1"})
+  void aReplacementThatChangesTheTopicIsReported(String topic, int problems) {
+    admit(record(0, "17", "bill"));
+    admit(send(0, "17", topic, "mail"));
+
+    assertThat(problem("RECORD_REPLACED"))
+        .hasSize(problems)
+        .allMatch(text -> text.contains("for mails has replaced one for orders"));
+  }
+
+  @Test
+  void aRecordThatItsTenantsBudgetRefusesIsADeadLetterAndAProblem() {
+    sql.run("select set_tenant('acme', 1)");
+    admit(record(0, null, "fits"), record(0, null, "refused"), record(0, null, null));
+
+    assertThat(db.events())
+        .filteredOn(OutboxEvent.DeadLetter.class::isInstance)
+        .map(OutboxEvent.DeadLetter.class::cast)
+        .allMatch(letter -> letter.reason().contains("the budget of acme is full"))
+        .extracting(letter -> letter.value() == null ? null : new String(letter.value(), UTF_8))
+        .containsExactly("refused", null);
+    sql.run("select set_tenant('acme', 100)");
+    assertThat(problem("REFUSED"))
+        .singleElement()
+        .asString()
+        .contains("delayed records were refused", "dead letters");
+  }
+
+  @Test
+  void behindAHeldRecordCancellationsAndReplacementsTakeEffectAndMakeRoom() {
+    sql.run("select set_limits(p_max_tasks => 1)");
+    Sent[] sent = {
+      record(0, "a", "stored"),
+      record(0, "b", "held"),
+      cancellation(0, "a"),
+      record(0, "b", "replacement")
+    };
+    admit(sent);
+    assertThat(positions).containsEntry(0, 1L);
+    catchUp.recordSources();
+    assertThat(reportEnds()).isFalse();
+
+    List<Submission.Request> ahead = Stream.of(sent).map(one -> one.request(0)).toList();
+    catchUp.readRecordsAhead(new PositionAdvance(key(0), 1L, 4), ahead);
+    assertThat(reportEnds()).isTrue();
+    assertThat(states()).containsExactly("0-0 CANCELLED");
+
+    admit(sent[1], sent[2], sent[3]);
+    catchUp.readRecordsAhead(new PositionAdvance(key(0), 1L, 4), ahead);
+    assertThat(claim()).containsExactly("replacement");
+    assertThat(reasons().subList(1, 3))
+        .containsExactly("already replaced by /own.later|0-3", "cancelled task " + task("0-0"));
+  }
+
+  private Sent record(int partition, String id, String value) {
+    return send(partition, id, "orders", value);
+  }
+
+  private Sent cancellation(int partition, String id) {
+    return send(partition, id, null, null);
+  }
+
+  private Sent send(int partition, String id, String topic, String value) {
+    return new Sent(
+        partition,
+        ends.merge(partition, 1L, Long::sum) - 1,
+        start.plusMillis(sentSoFar++),
+        id,
+        topic,
+        value);
+  }
+
+  private PartitionKey key(int partition) {
+    return new PartitionKey(TOPIC, topicId, partition);
+  }
+
+  private void admit(Sent... records) {
+    List<Integer> partitions = Stream.of(records).map(Sent::partition).distinct().toList();
+    List<PositionAdvance> advances = new ArrayList<>();
+    for (int partition : partitions) {
+      long last =
+          Stream.of(records)
+              .filter(one -> one.partition() == partition)
+              .mapToLong(Sent::offset)
+              .max()
+              .orElseThrow();
+      advances.add(
+          new PositionAdvance(
+              key(partition),
+              positions.put(partition, last + 1),
+              last + 1,
+              null,
+              WhenFull.HOLD_FOR_LEDGER));
+    }
+    List<Submission> requests =
+        Stream.of(records)
+            .<Submission>map(one -> one.request(partitions.indexOf(one.partition())))
+            .toList();
+    Admission.Decided decided =
+        (Admission.Decided) db.ingest().admit(new AdmissionBatch(advances, requests));
+    decided
+        .held()
+        .forEach(held -> positions.put(partitions.get(held.positionIndex()), held.offset()));
+  }
+
+  private boolean reportEnds() {
+    Map<PartitionKey, Long> byKey = new HashMap<>();
+    ends.forEach((partition, end) -> byKey.put(key(partition), end));
+    return catchUp.recordsRead(TOPIC, byKey, catchUp.recordSources().getFirst().clock());
+  }
+
+  private List<String> claim() {
+    sql.run("select advance_keys(100)");
+    return sql.run(
+        "select convert_from(value, 'UTF8')::json ->> 'value' from claim_next(random()::text, 'default', 10)");
+  }
+
+  private List<String> states() {
+    return sql.run("select event_id || ' ' || state from requests order by 1");
+  }
+
+  private long task(String id) {
+    return sql.number("select task from requests where event_id = '" + id + "'");
+  }
+
+  private List<String> problem(String name) {
+    return sql.run(
+        "select detail || '; ' || next_step from problems() where problem = '" + name + "'");
+  }
+
+  private List<String> reasons() {
+    return db.events().stream()
+        .filter(OutboxEvent.Receipt.class::isInstance)
+        .map(event -> ((OutboxEvent.Receipt) event).reason())
+        .toList();
+  }
+}
