@@ -28,10 +28,10 @@ class TopicRulesTest {
         .forEach(
             topic ->
                 facts.put(
-                    topic, new TopicFacts(4, 1, 1, false, "delete", "uncompressed", WEEK, USUAL)));
+                    topic, described(4, 1, 1, false, "delete", "uncompressed", WEEK, USUAL)));
     facts.put(
         "escapement.relay-position",
-        new TopicFacts(1, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
+        described(1, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
   }
 
   @Test
@@ -49,7 +49,7 @@ class TopicRulesTest {
   void compactedRequestsAreAnError() {
     facts.put(
         "escapement.requests",
-        new TopicFacts(4, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
+        described(4, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
     expect("error  topic escapement.requests: cleanup.policy=compact");
   }
 
@@ -57,7 +57,7 @@ class TopicRulesTest {
   void aPositionThatRetentionDeletesIsAnError() {
     facts.put(
         "escapement.relay-position",
-        new TopicFacts(1, 1, 1, false, "delete", "uncompressed", WEEK, USUAL));
+        described(1, 1, 1, false, "delete", "uncompressed", WEEK, USUAL));
     expect("error  topic escapement.relay-position: cleanup.policy=delete");
   }
 
@@ -65,7 +65,7 @@ class TopicRulesTest {
   void aPositionInSeveralPartitionsIsAnError() {
     facts.put(
         "escapement.relay-position",
-        new TopicFacts(2, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
+        described(2, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
     expect("error  topic escapement.relay-position: 2 partitions");
   }
 
@@ -73,7 +73,7 @@ class TopicRulesTest {
   void moreDispatchPartitionsThanSlotsAreAnError() {
     facts.put(
         "escapement.dispatch.default",
-        new TopicFacts(257, 1, 1, false, "delete", "uncompressed", WEEK, USUAL));
+        described(257, 1, 1, false, "delete", "uncompressed", WEEK, USUAL));
     expect("error  topic escapement.dispatch.default: 257 partitions");
   }
 
@@ -81,26 +81,26 @@ class TopicRulesTest {
   void requestsThatAreKeptForLessThanADayAreAWarning() {
     facts.put(
         "escapement.requests",
-        new TopicFacts(4, 1, 1, false, "delete", "uncompressed", 86_399_999L, USUAL));
+        described(4, 1, 1, false, "delete", "uncompressed", 86_399_999L, USUAL));
     expect("warning  topic escapement.requests: retention.ms=86399999");
     facts.put(
         "escapement.requests",
-        new TopicFacts(4, 1, 1, false, "delete", "uncompressed", -1L, USUAL));
+        described(4, 1, 1, false, "delete", "uncompressed", -1L, USUAL));
     assertThat(rules.check(facts, Set.of(), Set.of(), 1, Finding.ALL)).isEmpty();
   }
 
   @Test
   void requestsThatMayUnpackToMoreThanTheMemoryAreAWarning() {
     facts.put(
-        "escapement.requests", new TopicFacts(4, 1, 1, false, "delete", "producer", WEEK, USUAL));
+        "escapement.requests", described(4, 1, 1, false, "delete", "producer", WEEK, USUAL));
     expect("warning  topic escapement.requests: compression.type=producer");
   }
 
   @Test
   void aCompressionThatSomeClientsLackIsAWarningWhereApplicationsRead() {
-    TopicFacts zstd = new TopicFacts(4, 1, 1, false, "delete", "zstd", WEEK, USUAL);
+    TopicFacts zstd = described(4, 1, 1, false, "delete", "zstd", WEEK, USUAL);
     facts.put("escapement.dispatch.default", zstd);
-    facts.put("escapement.receipts", new TopicFacts(4, 1, 1, false, "delete", "gzip", WEEK, USUAL));
+    facts.put("escapement.receipts", described(4, 1, 1, false, "delete", "gzip", WEEK, USUAL));
     assertThat(rules.check(facts, Set.of(), Set.of(), 1, Finding.ALL)).isEmpty();
     facts.put("escapement.outcomes", zstd);
     expect("warning  topic escapement.outcomes: compression.type=zstd");
@@ -110,7 +110,7 @@ class TopicRulesTest {
   void requestsThatKafkaWouldNotTakeAreAWarning() {
     facts.put(
         "escapement.requests",
-        new TopicFacts(4, 1, 1, false, "delete", "uncompressed", WEEK, LIMIT - 1));
+        described(4, 1, 1, false, "delete", "uncompressed", WEEK, LIMIT - 1));
     expect("warning  topic escapement.requests: max.message.bytes=262143");
   }
 
@@ -118,13 +118,13 @@ class TopicRulesTest {
   void deadLettersThatDoNotFitAreAWarningWithTheNumberToSet() {
     facts.put(
         "escapement.dead-letters",
-        new TopicFacts(4, 1, 1, false, "delete", "uncompressed", WEEK, 540_671));
+        described(4, 1, 1, false, "delete", "uncompressed", WEEK, 540_671));
     expect("warning  topic escapement.dead-letters: max.message.bytes=540671");
     assertThat(rules.check(facts, Set.of(), Set.of(), 1, Finding.ALL).get(0).line())
         .endsWith("set it to 540672");
     facts.put(
         "escapement.dead-letters",
-        new TopicFacts(4, 1, 1, false, "delete", "uncompressed", WEEK, 540_672));
+        described(4, 1, 1, false, "delete", "uncompressed", WEEK, 540_672));
     assertThat(rules.check(facts, Set.of(), Set.of(), 1, Finding.ALL)).isEmpty();
   }
 
@@ -138,13 +138,13 @@ class TopicRulesTest {
   void replicasThatNeedNotBeInSyncAndUncleanElectionsAreWarnings() {
     facts.put(
         "escapement.receipts",
-        new TopicFacts(4, 3, 1, true, "delete", "uncompressed", WEEK, USUAL));
+        described(4, 3, 1, true, "delete", "uncompressed", WEEK, USUAL));
     assertThat(lines(Set.of(), 3))
         .anyMatch(line -> line.contains("escapement.receipts: min.insync.replicas=1"))
         .anyMatch(line -> line.contains("escapement.receipts: unclean.leader.election.enable"));
     facts.put(
         "escapement.receipts",
-        new TopicFacts(4, 3, 2, false, "delete", "uncompressed", WEEK, USUAL));
+        described(4, 3, 2, false, "delete", "uncompressed", WEEK, USUAL));
     assertThat(lines(Set.of(), 3)).noneMatch(line -> line.contains("escapement.receipts"));
   }
 
@@ -222,11 +222,11 @@ class TopicRulesTest {
     for (int i = 0; i < 10_000; i++) {
       facts.put(
           "escapement.requests.t" + i,
-          new TopicFacts(1, 3, 2, false, "delete", "uncompressed", 1_000L, USUAL));
+          described(1, 3, 2, false, "delete", "uncompressed", 1_000L, USUAL));
     }
     expect("warning  topic escapement.requests.t0 and 9999 more: retention.ms=1000");
     facts.put(
-        "escapement.requests.acme", new TopicFacts(1, 1, 1, false, "compact", "lz4", WEEK, 100));
+        "escapement.requests.acme", described(1, 1, 1, false, "compact", "lz4", WEEK, 100));
     assertThat(lines(Set.of(), 3))
         .anyMatch(line -> line.startsWith("error  topic escapement.requests.acme: cleanup.policy"))
         .anyMatch(line -> line.contains("acme: compression.type=lz4"))
@@ -290,5 +290,9 @@ class TopicRulesTest {
         .extracting(Finding::line)
         .asString()
         .startsWith(line);
+  }
+
+  private static TopicFacts described(int partitions, int replicas, Integer minInsync, Boolean unclean, String cleanup, String compression, Long retention, Integer maxBytes) {
+    return new TopicFacts(partitions, replicas, minInsync, unclean, cleanup, compression, retention, maxBytes, null);
   }
 }
