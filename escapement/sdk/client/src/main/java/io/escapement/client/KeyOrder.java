@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes the requests of one key to the producer in the order of their calls. Pacing and waiting
  * for a broker change the order of requests, so only one of a key is in those stages at a time. The
- * next does not wait for a receipt: a request that is refused loses its position.
+ * next does not wait for a receipt: a request that is refused loses its position. It waits for
+ * Kafka's confirmation only if the producer could give up the record in time for another.
  *
  * <p>Thread-safe. Callbacks run without its lock.
  */

@@ -32,6 +32,9 @@ final class Pending {
   private static final Receipt FOLLOWS_UNDECIDED =
       new Receipt.Unanswered("its request had no final receipt before the deadline");
 
+  private static final Receipt CANCELLED_UNCONFIRMED =
+      new Receipt.Unanswered("it was cancelled before Kafka had confirmed it");
+
   /** The identity of this request or, for a command, of its request. */
   record Target(String topic, String source, String id) {}
 
@@ -78,6 +81,12 @@ final class Pending {
   private Receipt receipt = WAITING;
   private @Nullable Receipt commandResults;
   private boolean withdrawn;
+
+  /** If the producer gives up the current record, another is sent. */
+  private boolean repeatable;
+
+  /** The producer has given up a record, which Kafka may have stored. */
+  private boolean mayBeStored;
 
   /** The receipt is final, and nothing more is sent. */
   private boolean closed;
@@ -133,8 +142,20 @@ final class Pending {
     return refusals;
   }
 
+  /** Whether its record can't be overtaken by one that is sent now. */
   synchronized boolean isWithProducer() {
-    return stage == Stage.PRODUCER;
+    return stage == Stage.PRODUCER && !repeatable;
+  }
+
+  /** Keeps its successors waiting until Kafka has stored the record that is being sent. */
+  synchronized void mayBeSentAgain() {
+    repeatable = true;
+  }
+
+  /** The producer has given up its record. */
+  synchronized void givenUp() {
+    stage = Stage.CLIENT;
+    mayBeStored = true;
   }
 
   /** Whether its receipt is final, and no record of it can follow one that is sent now. */
@@ -152,6 +173,7 @@ final class Pending {
       return 0;
     }
     stage = Stage.SENDING;
+    repeatable = false;
     receipt = UNCONFIRMED;
     return ++sends;
   }
@@ -172,6 +194,7 @@ final class Pending {
     List<Map<?, ?>> before;
     synchronized (this) {
       stage = Stage.PRODUCER;
+      repeatable = false;
       if (closed) {
         return;
       }
@@ -186,7 +209,12 @@ final class Pending {
   void failed(Exception e) {
     String reason = ClientFailures.sending(e, topic, request().value().length);
     boolean surelyNot = !(e instanceof RetriableException) || e.getCause() != null;
-    finish(surelyNot ? new Receipt.Unsent(reason) : new Receipt.Unanswered(reason));
+    finish(
+        surelyNot && !mayBeStored() ? new Receipt.Unsent(reason) : new Receipt.Unanswered(reason));
+  }
+
+  private synchronized boolean mayBeStored() {
+    return mayBeStored;
   }
 
   boolean awaitsOutcome() {
@@ -198,14 +226,14 @@ final class Pending {
     withdrawn = true;
   }
 
-  /** Ends it if it was withdrawn and the ledger can't accept it any more. */
+  /** Ends it if it was withdrawn, and neither the producer nor a receipt is awaited. */
   boolean endIfWithdrawn() {
     synchronized (this) {
       if (!withdrawn || stage != Stage.CLIENT) {
         return false;
       }
     }
-    finish(new Receipt.Unsent(Receipts.CANCELLED));
+    finish(mayBeStored() ? CANCELLED_UNCONFIRMED : new Receipt.Unsent(Receipts.CANCELLED));
     return true;
   }
 
@@ -243,6 +271,8 @@ final class Pending {
         return;
       }
       sent = null;
+      // If an earlier record was accepted, this receipt is its replay.
+      mayBeStored = false;
       read = Receipts.read(json, request);
       // Even an invalid cancellation may have ended a request, and its answer must say so.
       boolean invalidCancel = read instanceof Receipt.Invalid && request.is(Commands.CANCEL);

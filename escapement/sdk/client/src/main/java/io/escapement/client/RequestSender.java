@@ -9,7 +9,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 
 /**
  * Decides when each request is sent, and sent again: in the order of the calls, at the pace that
- * the budgets allow, and after a backoff if it was refused. Thread-safe.
+ * the budgets allow, after a backoff if it was refused, and at once if the producer has given it
+ * up. Thread-safe.
  */
 final class RequestSender {
 
@@ -133,7 +134,15 @@ final class RequestSender {
     if (pending.refusals() > 0) {
       order.sendingAgain(pending);
     }
-    boolean taken = writer.write(pending, at -> sent(pending, at));
+    boolean repeatable = writer.mayGiveUpEarly(pending);
+    if (repeatable) {
+      pending.mayBeSentAgain();
+    }
+    boolean taken =
+        writer.write(
+            pending,
+            at -> sent(pending, at, repeatable),
+            repeatable ? () -> givenUp(pending) : null);
     pending.sendReturned(send, taken);
     if (!taken && !pending.endIfWithdrawn()) {
       executor.execute(() -> trySend(pending));
@@ -142,11 +151,22 @@ final class RequestSender {
     keys.changed(pending);
   }
 
-  private void sent(Pending pending, RecordMetadata at) {
+  private void givenUp(Pending pending) {
+    pending.givenUp();
+    if (!pending.endIfWithdrawn()) {
+      executor.execute(() -> trySend(pending));
+    }
+  }
+
+  private void sent(Pending pending, RecordMetadata at, boolean othersWait) {
     pending.sent(at);
     String position = AnswerReader.position(at.topic(), at.partition(), at.offset());
     answers.expectAt(position, pending);
     var unused = pending.answer.thenRun(() -> answers.forget(position, pending));
+    if (othersWait) {
+      order.changed(pending);
+      keys.changed(pending);
+    }
   }
 
   /** To be called with each receipt. */
