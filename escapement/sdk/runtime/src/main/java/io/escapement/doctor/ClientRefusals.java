@@ -3,6 +3,7 @@ package io.escapement.doctor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -26,15 +27,48 @@ final class ClientRefusals {
   /** The default of ingest and of the dispatcher. */
   private static final int SESSION_MILLIS = 10_000;
 
+  /** The producers of a Kafka channel replace these, or leave out what they can't use. */
+  private static final Set<String> REPLACED_BY_CHANNELS =
+      Set.of(
+          INTERCEPTORS,
+          "batch.size",
+          "buffer.memory",
+          "compression.type",
+          "delivery.timeout.ms",
+          "linger.ms",
+          "max.block.ms",
+          "max.request.size",
+          "transaction.timeout.ms");
+
   private ClientRefusals() {}
 
-  static void check(Map<String, String> client, Findings found) {
+  /** What keeps a dispatcher from publishing, once a Kafka channel is defined. */
+  static List<Finding> checkPublishing(Map<String, String> client) {
+    Map<String, Object> properties = complete(client);
+    properties
+        .keySet()
+        .removeIf(name -> REPLACED_BY_CHANNELS.contains(name) || name.startsWith("partitioner."));
+    Findings found = new Findings().about("kafka.*", AffectedPart.DISPATCHER);
+    try {
+      checkProducer(properties);
+    } catch (KafkaException e) {
+      found.error(REFUSED, "producers", String.valueOf(e.getMessage()));
+    }
+    return found.all();
+  }
+
+  private static Map<String, Object> complete(Map<String, String> client) {
     Map<String, Object> properties = new HashMap<>(client);
     properties.putIfAbsent("bootstrap.servers", "unused:1");
     for (String half : List.of("key", "value")) {
       properties.put(half + ".serializer", ByteArraySerializer.class);
       properties.put(half + ".deserializer", ByteArrayDeserializer.class);
     }
+    return properties;
+  }
+
+  static void check(Map<String, String> client, Findings found) {
+    Map<String, Object> properties = complete(client);
     try {
       checkConsumer(properties, found);
     } catch (KafkaException e) {

@@ -70,6 +70,11 @@ public final class Doctor {
       users.retainAll(named);
     }
     found.addAll(checkKafka(users, ledger.queues(), ledger.maxPayloadBytes(), Scope.WITH_TENANTS));
+    boolean publishes = ledger.publishes() && users.contains(AffectedPart.DISPATCHER);
+    found.addAll(KafkaVersionRules.check(config, publishes));
+    if (publishes) {
+      found.addAll(ClientRefusals.checkPublishing(config.kafkaClient()));
+    }
     for (AffectedPart part : ledger.parts()) {
       if (part != AffectedPart.CONSOLE) {
         found.addAll(ledger.judged(KafkaAccess.check(config, part, ledger.queues())));

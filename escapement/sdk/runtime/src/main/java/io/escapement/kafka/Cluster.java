@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -20,7 +21,9 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.FeatureMetadata;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.SupportedVersionRange;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
@@ -42,6 +45,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 public final class Cluster implements AutoCloseable {
 
   private static final Duration VISIBLE_PAUSE = Duration.ofMillis(50);
+  private static final String METADATA_VERSION = "metadata.version";
 
   private final ClusterFailures failures;
   private final Admin admin;
@@ -103,6 +107,26 @@ public final class Cluster implements AutoCloseable {
 
   public int brokers() {
     return await("Describe", "the cluster", admin.describeCluster().nodes()).size();
+  }
+
+  /**
+   * The highest {@code metadata.version} that one of the brokers supports, which identifies its
+   * release. Empty unless the cluster is Apache Kafka in KRaft mode. Needs no ACL.
+   */
+  public OptionalInt releaseLevel() {
+    FeatureMetadata features;
+    try {
+      features = await("Describe", "the cluster", admin.describeFeatures().featureMetadata());
+    } catch (KafkaUnavailableException e) {
+      if (isOutage(e) || !(e.getCause() instanceof ApiException)) {
+        throw e;
+      }
+      return OptionalInt.empty();
+    }
+    SupportedVersionRange levels = features.supportedFeatures().get(METADATA_VERSION);
+    return levels != null && features.finalizedFeatures().containsKey(METADATA_VERSION)
+        ? OptionalInt.of(levels.maxVersion())
+        : OptionalInt.empty();
   }
 
   /** Returns the names of all topics that this user may see. */
