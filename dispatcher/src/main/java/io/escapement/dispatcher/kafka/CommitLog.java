@@ -40,6 +40,9 @@ final class CommitLog {
   /** How far the clocks of Kafka and PostgreSQL may differ. */
   private static final Duration CLOCK_SLACK = Duration.ofHours(1);
 
+  /** For the headers of the record and its batch. */
+  private static final int ENTRY_OVERHEAD_BYTES = 256;
+
   private static final Duration POLL = Duration.ofMillis(50);
 
   private final KafkaClients clients;
@@ -50,6 +53,11 @@ final class CommitLog {
     this.clients = clients;
     this.partition = new TopicPartition(topics.published(), 0);
     this.nanoClock = nanoClock;
+  }
+
+  /** How many attempts fit into one entry. */
+  int maxAttempts() {
+    return Math.max(1, (clients.maxRequestBytes() - ENTRY_OVERHEAD_BYTES) / (2 * Long.BYTES));
   }
 
   /**
@@ -119,11 +127,11 @@ final class CommitLog {
             }
           }
         }
-        long next = consumer.position(partition, KafkaClients.TIMEOUT);
+        long next = consumer.position(partition, clients.timeout());
         if (next > position) {
           position = next;
           movedNanos = nanoClock.getAsLong();
-        } else if (nanoClock.getAsLong() - movedNanos > KafkaClients.TIMEOUT.toNanos()) {
+        } else if (nanoClock.getAsLong() - movedNanos > clients.timeout().toNanos()) {
           throw new KafkaException(
               "%s can't be read beyond offset %d; a transaction may be open there"
                   .formatted(partition, position));

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -37,6 +38,7 @@ public final class KafkaChannels implements AutoCloseable {
   private final KafkaClients clients;
   private final PublishProblems problems;
   private final RecordOrder order;
+  private final MarkerRepair markers;
   private final RecordPublisher publisher;
   private final RecordQueries answers;
   private boolean closed;
@@ -62,10 +64,13 @@ public final class KafkaChannels implements AutoCloseable {
     CommitLog log = new CommitLog(clients, topics, nanoClock);
     for (String id : RecordAddress.transactionalIds(topics, process)) {
       senders.add(
-          new TransactionalSender(bytes -> clients.producer(id, bytes), targets, nanoClock));
+          new TransactionalSender(
+              bytes -> clients.producer(id, bytes), targets, clients.timeout(), nanoClock));
     }
+    this.markers = new MarkerRepair(clients, targets, log, problems, topics, nanoClock);
     this.publisher =
-        new RecordPublisher(senders, targets, log, order, problems, ledger.attempts(), topics);
+        new RecordPublisher(
+            senders, targets, log, markers, order, problems, ledger.attempts(), topics);
     this.answers = new RecordQueries(clients::fence, log, topics, problems);
   }
 
@@ -81,19 +86,28 @@ public final class KafkaChannels implements AutoCloseable {
   /** Has no effect the second time. */
   public synchronized void start(Loops loops) {
     if (running.isEmpty() && !closed) {
+      running.add(loops.repeat("escapement-publisher", Duration.ZERO, this::publishAndCheck));
       running.add(
           loops.repeat(
-              "escapement-publisher", Duration.ZERO, () -> publisher.publish(takeAll(sends))));
-      running.add(
-          loops.repeat(
-              "escapement-record-queries", Duration.ZERO, () -> answers.answer(takeAll(queries))));
+              "escapement-record-queries",
+              Duration.ZERO,
+              () -> answers.answer(withRest(queries.take(), queries))));
       running.add(loops.start("escapement-record-order", order));
     }
   }
 
-  private static List<RecordAttempt> takeAll(BlockingQueue<List<RecordAttempt>> queue)
-      throws InterruptedException {
-    List<List<RecordAttempt>> claims = new ArrayList<>(List.of(queue.take()));
+  private void publishAndCheck() throws InterruptedException {
+    List<RecordAttempt> first =
+        sends.poll(MarkerRepair.CHECK_EVERY.toNanos(), TimeUnit.NANOSECONDS);
+    if (first != null) {
+      publisher.publish(withRest(first, sends));
+    }
+    markers.check();
+  }
+
+  private static List<RecordAttempt> withRest(
+      List<RecordAttempt> first, BlockingQueue<List<RecordAttempt>> queue) {
+    List<List<RecordAttempt>> claims = new ArrayList<>(List.of(first));
     queue.drainTo(claims);
     return claims.stream().flatMap(List::stream).toList();
   }
@@ -111,7 +125,7 @@ public final class KafkaChannels implements AutoCloseable {
             (action, same) -> (action == ClaimedTask.Action.QUERY ? queries : sends).add(same));
   }
 
-  /** One line for each topic that has recently not taken a record. */
+  /** One line for each topic that has recently not taken a record, and each blocked partition. */
   public List<String> problems() {
     return problems.lines();
   }

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,7 @@ final class PublishProblems {
   private static final Duration SHOWN_FOR = Duration.ofMinutes(10);
 
   private final SequencedMap<Topic, Noted> recent = new LinkedHashMap<>();
+  private List<String> blocked = List.of();
   private final TopicNames topics;
   private final LongSupplier nanoClock;
 
@@ -83,8 +85,15 @@ final class PublishProblems {
     }
   }
 
+  /** Replaces the lines about partitions whose readers are blocked. */
+  synchronized void blocked(List<String> lines) {
+    List<String> shown = lines.stream().sorted().limit(MAX_PROBLEMS).toList();
+    shown.stream().filter(line -> !blocked.contains(line)).forEach(line -> LOG.warn("{}", line));
+    blocked = shown;
+  }
+
   synchronized List<String> lines() {
     recent.values().removeIf(one -> nanoClock.getAsLong() - one.nanos() > SHOWN_FOR.toNanos());
-    return recent.values().stream().map(Noted::line).toList();
+    return Stream.concat(blocked.stream(), recent.values().stream().map(Noted::line)).toList();
   }
 }

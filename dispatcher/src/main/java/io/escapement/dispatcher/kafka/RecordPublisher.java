@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
@@ -40,6 +41,7 @@ final class RecordPublisher {
 
   private final TargetTopics targets;
   private final CommitLog log;
+  private final MarkerRepair markers;
   private final RecordOrder order;
   private final PublishProblems problems;
   private final AttemptCalls ledger;
@@ -49,6 +51,7 @@ final class RecordPublisher {
       List<TransactionalSender> senders,
       TargetTopics targets,
       CommitLog log,
+      MarkerRepair markers,
       RecordOrder order,
       PublishProblems problems,
       AttemptCalls ledger,
@@ -56,6 +59,7 @@ final class RecordPublisher {
     this.senders = new ArrayList<>(senders);
     this.targets = targets;
     this.log = log;
+    this.markers = markers;
     this.order = order;
     this.problems = problems;
     this.ledger = ledger;
@@ -135,11 +139,12 @@ final class RecordPublisher {
     return records;
   }
 
-  private static Deque<List<OutgoingRecord>> batches(List<OutgoingRecord> records) {
+  private Deque<List<OutgoingRecord>> batches(List<OutgoingRecord> records) {
+    int maxRecords = Math.min(MAX_RECORDS, log.maxAttempts());
     Deque<List<OutgoingRecord>> batches = new ArrayDeque<>();
     long bytes = 0;
     for (OutgoingRecord record : records) {
-      if (batches.isEmpty() || bytes > MAX_BYTES || batches.getLast().size() == MAX_RECORDS) {
+      if (batches.isEmpty() || bytes > MAX_BYTES || batches.getLast().size() == maxRecords) {
         batches.add(new ArrayList<>());
         bytes = 0;
       }
@@ -165,19 +170,24 @@ final class RecordPublisher {
     Set<String> topics = new HashSet<>(Set.of(own.published()));
     batch.forEach(one -> topics.add(one.record.topic()));
     targets.load(topics);
+    Map<String, PublishProblem> held = markers.beforeTransaction(sender, topics);
     long openedNanos = sender.open();
     lookUp(inDoubt(batch));
     requireLeases(
         open(batch).stream().filter(one -> one.attempt.claimedNanos() - openedNanos <= 0).toList());
-    List<OutgoingRecord> ready = choose(open(batch));
+    List<OutgoingRecord> ready = choose(open(batch), held);
     if (ready.isEmpty()) {
       return List.of();
     }
     List<ProducerRecord<byte[], byte[]>> records = new ArrayList<>();
     ready.forEach(one -> records.add(one.record));
     records.add(log.entry(ready.stream().map(OutgoingRecord::id).toList()));
-    TransactionalSender.BadRecord bad =
-        sender.send(records, mayCommit -> ready.forEach(one -> one.inDoubt = mayCommit));
+    TransactionalSender.BadRecord bad;
+    try {
+      bad = sender.send(records, mayCommit -> ready.forEach(one -> one.inDoubt = mayCommit));
+    } finally {
+      markers.afterTransaction(sender, ready.getFirst().id());
+    }
     if (bad != null) {
       return isolate(ready, bad);
     }
@@ -211,13 +221,15 @@ final class RecordPublisher {
   }
 
   /** Returns the records that can be sent, and reports the others. */
-  private List<OutgoingRecord> choose(List<OutgoingRecord> batch) {
+  private List<OutgoingRecord> choose(
+      List<OutgoingRecord> batch, Map<String, PublishProblem> held) {
     PublishProblem ofLog = targets.refusal(own.published());
     List<OutgoingRecord> ready = new ArrayList<>();
     Set<Long> before = new HashSet<>();
     for (OutgoingRecord one : batch) {
       String topic = one.record.topic();
       PublishProblem refusal = ofLog == null ? targets.refusal(topic) : ofLog;
+      refusal = refusal == null ? held.get(topic) : refusal;
       if (one.attempt.isStopped()) {
         one.report(Seen.RELEASED, null);
       } else if (own.owns(topic)) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -77,7 +78,10 @@ final class TargetTopics {
         admin.describeConfigs(unknown.stream().map(TargetTopics::resource).toList()).values();
     for (String topic : unknown) {
       try {
-        add(KafkaErrors.await(described.get(topic)), settings(configs.get(resource(topic))));
+        add(
+            KafkaErrors.await(described.get(topic)),
+            settings(configs.get(resource(topic))),
+            clients::capsMinInsyncReplicas);
       } catch (UnknownTopicOrPartitionException | InvalidTopicException e) {
         String fix = own.owns(topic) ? "create it: escapement migrate" : "create the topic";
         refuse(new PublishProblem(topic, "the topic does not exist", fix), KEPT_FOR);
@@ -87,7 +91,8 @@ final class TargetTopics {
     }
   }
 
-  void add(TopicDescription topic, Map<String, String> settings) {
+  /** {@code capped} says whether the brokers cap min.insync.replicas at the number of replicas. */
+  void add(TopicDescription topic, Map<String, String> settings, BooleanSupplier capped) {
     Set<AclOperation> rights = topic.authorizedOperations();
     // Without Read on the commit log, an attempt in doubt could never be looked up.
     Set<AclOperation> needed =
@@ -103,6 +108,17 @@ final class TargetTopics {
     int assumed = silent.contains(topic.name()) ? Integer.MAX_VALUE : 1;
     String setting = settings.get("min.insync.replicas");
     int minInsync = setting == null ? assumed : Integer.parseInt(setting);
+    int replicas =
+        topic.partitions().stream().mapToInt(one -> one.replicas().size()).min().orElse(0);
+    // Older brokers would refuse the abort marker too, and so block the producer for good. Some
+    // services report no replicas.
+    if (setting != null && replicas > 0 && minInsync > replicas && !capped.getAsBoolean()) {
+      String cause =
+          "its min.insync.replicas of %d exceeds its %d replicas".formatted(minInsync, replicas);
+      refuse(
+          new PublishProblem(topic.name(), cause, "lower that setting, or add replicas"), KEPT_FOR);
+      return;
+    }
     for (TopicPartitionInfo one : topic.partitions()) {
       // A transaction with such a partition could not even be aborted.
       if (one.leader() == null || one.isr().size() < Math.min(minInsync, one.replicas().size())) {
@@ -179,6 +195,10 @@ final class TargetTopics {
     if (bytes > target.maxBytes()) {
       return "it has %d bytes, and the topic's max.message.bytes is %d"
           .formatted(bytes, target.maxBytes());
+    }
+    if (bytes > clients.maxRequestBytes()) {
+      return "it has %d bytes, and kafka.max.request.size is %d"
+          .formatted(bytes, clients.maxRequestBytes());
     }
     if (record.partition() != null && record.partition() >= target.partitions()) {
       return "the topic has no partition " + record.partition();

@@ -68,12 +68,12 @@ class FailingTopicKafkaTest extends PublisherFixture {
 
     // Without the right to see min.insync.replicas:
     for (String name : List.of(topic, silent)) {
-      targets.add(described(name, true, 3, 2), Map.of());
+      targets.add(described(name, true, 3, 2), Map.of(), () -> true);
     }
     assertThat(targets.refusal(topic)).isNull();
     assertThat(targets.refusal(silent)).as("it would block the spares").isNotNull();
-    targets.add(described(silent, true, 3, 3), Map.of());
-    targets.add(described(silent, true, 3, 2), Map.of());
+    targets.add(described(silent, true, 3, 3), Map.of(), () -> true);
+    targets.add(described(silent, true, 3, 2), Map.of(), () -> true);
     assertThat(targets.refusal(silent)).as("after its recovery").isNull();
   }
 
@@ -81,8 +81,23 @@ class FailingTopicKafkaTest extends PublisherFixture {
   @CsvSource({"true, 3, 2, false", "true, 3, 1, true", "true, 1, 1, false", "false, 3, 2, true"})
   void aTopicWithoutALeaderOrEnoughReplicasIsLeftOut(
       boolean led, int replicas, int inSync, boolean refused) {
-    targets.add(described(topic, led, replicas, inSync), Map.of("min.insync.replicas", "2"));
+    targets.add(
+        described(topic, led, replicas, inSync), Map.of("min.insync.replicas", "2"), () -> true);
     assertThat(targets.refusal(topic) != null).isEqualTo(refused);
+  }
+
+  @Test
+  void aTopicThatNeedsMoreReplicasThanItHasIsLeftOutUnlessTheBrokersCapThat() {
+    Map<String, String> settings = Map.of("min.insync.replicas", "2");
+    String strict = topics.create("strict", 1, settings);
+    topics.submit(strict, null, "1", 0);
+    publisher.publish(claim("1"));
+    assertThat(topics.values(strict)).containsExactly("1");
+
+    targets.add(described(strict, true, 1, 1), settings, () -> false);
+    assertThat(targets.refusal(strict).line()).contains("min.insync.replicas of 2 exceeds");
+    targets.add(described(strict, true, 2, 2), settings, () -> false);
+    assertThat(targets.refusal(strict)).isNull();
   }
 
   private static TopicDescription described(String name, boolean led, int replicas, int inSync) {

@@ -38,22 +38,27 @@ abstract class PublisherFixture {
   @RegisterExtension final TestLedger db = TestLedger.reused();
   private final DispatchLedger ledger = db.dispatcher();
   final TopicNames own = new TopicNames("protocol" + NEXT.incrementAndGet());
-  final UserTopics topics = new UserTopics(db, own);
+  final UserTopics topics = new UserTopics(db, own, kafka().get("bootstrap.servers"));
   final String topic = topics.create("a", 1, Map.of());
-  final KafkaClients clients = new KafkaClients(UserTopics.KAFKA);
+  final KafkaClients clients = new KafkaClients(kafka());
   final TestClock clock = TestClock.manual();
   final TargetTopics targets = new TargetTopics(clients, own, clock);
   private final CommitLog log = new CommitLog(clients, own, System::nanoTime);
   final PublishProblems problems = new PublishProblems(own, clock);
+  final MarkerRepair markers = new MarkerRepair(clients, targets, log, problems, own, clock);
   final RecordOrder order = new RecordOrder(ledger.records(), (queue, due) -> {}, clock);
   final List<String> ids = RecordAddress.transactionalIds(own, PROCESS);
   final List<TransactionalSender> senders =
       ids.stream()
-          .map(id -> new TransactionalSender(bytes -> producer(id, bytes), targets, this::nanos))
+          .map(
+              id ->
+                  new TransactionalSender(
+                      bytes -> producer(id, bytes), targets, clients.timeout(), this::nanos))
           .toList();
   final RecordPublisher publisher =
-      new RecordPublisher(senders, targets, log, order, problems, ledger.attempts(), own);
+      new RecordPublisher(senders, targets, log, markers, order, problems, ledger.attempts(), own);
   final RecordQueries queries = new RecordQueries(this::fence, log, own, problems);
+  final Queue<Runnable> afterOpen = new ArrayDeque<>();
   final Queue<Runnable> beforeBegin = new ArrayDeque<>();
   final Queue<Runnable> beforeCommit = new ArrayDeque<>();
   final Queue<Runnable> afterCommit = new ArrayDeque<>();
@@ -79,6 +84,11 @@ abstract class PublisherFixture {
       Thread.interrupted();
       ledger.attempts().observe(List.of(seen));
     }
+  }
+
+  /** Is called before a subclass's fields are set. */
+  Map<String, String> kafka() {
+    return UserTopics.KAFKA;
   }
 
   @AfterEach
@@ -166,7 +176,7 @@ abstract class PublisherFixture {
                 if (commits) {
                   real.flush();
                 }
-                skippedNanos += KafkaClients.TIMEOUT.toNanos();
+                skippedNanos += clients.timeout().toNanos();
                 throw new TimeoutException("no answer");
               } else if (commits) {
                 committers.add(id);
@@ -180,6 +190,8 @@ abstract class PublisherFixture {
                 committing.set(false);
                 if (commits && !afterCommit.isEmpty()) {
                   afterCommit.remove().run();
+                } else if (call.equals("initTransactions") && !afterOpen.isEmpty()) {
+                  afterOpen.remove().run();
                 }
                 return result;
               } catch (InvocationTargetException e) {

@@ -30,12 +30,20 @@ public final class UserTopics implements AutoCloseable {
       Map.of("bootstrap.servers", TestBroker.bootstrapServers());
   private static final AtomicInteger NEXT = new AtomicInteger();
 
-  public final Admin admin = Admin.create(new HashMap<>(KAFKA));
+  public final Admin admin;
+  private final Map<String, String> kafka;
   private final String prefix = "user" + NEXT.incrementAndGet() + ".";
   private final TestLedger db;
 
   /** Allows the topics, and creates the commit log. */
   public UserTopics(TestLedger db, TopicNames own) {
+    this(db, own, TestBroker.bootstrapServers());
+  }
+
+  /** The same on another broker. */
+  UserTopics(TestLedger db, TopicNames own, String bootstrapServers) {
+    this.kafka = Map.of("bootstrap.servers", bootstrapServers);
+    this.admin = Admin.create(new HashMap<>(kafka));
     this.db = db;
     create(new NewTopic(own.published(), 1, (short) 1));
     db.execute(
@@ -83,7 +91,7 @@ public final class UserTopics implements AutoCloseable {
   /** Waits for open transactions to end. */
   public List<ConsumerRecord<byte[], byte[]>> read(String topic) {
     List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-    Map<String, Object> settings = new HashMap<>(KAFKA);
+    Map<String, Object> settings = new HashMap<>(kafka);
     settings.putAll(
         Map.of(
             "isolation.level",

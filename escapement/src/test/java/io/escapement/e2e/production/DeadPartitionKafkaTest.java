@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.assembly.Assembly;
 import io.escapement.assembly.Part;
 import io.escapement.config.Config;
+import io.escapement.doctor.AffectedPart;
+import io.escapement.doctor.Doctor;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.DocumentedAcls;
@@ -19,16 +21,25 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +69,11 @@ class DeadPartitionKafkaTest {
     brokers.close();
   }
 
+  @AfterEach
+  void removeHook() {
+    SendHook.beforeSend = (id, record) -> record;
+  }
+
   /** With one replica, the partition loses its leader. With two, too few stay in sync. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
@@ -84,11 +100,180 @@ class DeadPartitionKafkaTest {
       await().until(() -> done() == 6 * RECORDS);
     }
     assertComplete(read(healthy, 0), 0);
-    // Kafka 4.3.1 drops the abort marker of a partition without a leader (KAFKA-20734). The next
-    // commit then applies to the aborted records too.
-    List<Integer> arrived = read(fragile, 0);
-    assertComplete(replicas == 1 ? arrived.stream().distinct().toList() : arrived, 0);
+    assertComplete(read(fragile, 0), 0);
     assertThat(db.operator().audit()).isEmpty();
+  }
+
+  @Test
+  void aRecordWhoseAbortMarkerWasDroppedArrivesOnce() throws Exception {
+    Config config = installWithOneReplica();
+    publish(fragile, 1, 2);
+    // Record 1 is stored. Record 2 is not, so the transaction fails.
+    var unused =
+        killAtSend(record -> record.topic().equals(fragile) && "2".equals(text(record.value())));
+    try (Part dispatcher = new Assembly(config).startDispatcher(List.of(), List.of())) {
+      await().until(() -> dispatcher.report().troubles().toString().contains(fragile));
+      publish(healthy, 3);
+      await().until(() -> done() == 1);
+
+      brokers.start();
+      await().until(() -> done() == 3);
+      // Both producers commit there, which would reveal whatever still hangs.
+      for (int n = 4; n < 8; n++) {
+        publishAndAwait(fragile, n);
+      }
+      assertThat(values(fragile, "read_committed")).containsExactly("1", "2", "4", "5", "6", "7");
+    }
+    assertThat(values(fragile, "read_uncommitted")).startsWith("1").containsOnlyOnce("filler");
+    assertThat(brokers.denials()).noneMatch(line -> line.contains(fragile));
+  }
+
+  @Test
+  void negativeControlAProducerWithoutTheRepairDoublesThatRecord() throws Exception {
+    installWithOneReplica();
+    Map<String, Object> settings = new HashMap<>(brokers.client("dispatch"));
+    settings.put("transactional.id", prefix + "-publisher-control");
+    StringSerializer text = new StringSerializer();
+    try (var producer = new KafkaProducer<>(settings, text, text)) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(fragile, "k", "1")).get();
+      brokers.kill(3);
+      producer.abortTransaction();
+      awaitNoLeader();
+      // It is stored only after the coordinator has ended the first transaction.
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(healthy, "k", "2")).get();
+      producer.commitTransaction();
+
+      brokers.start();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(fragile, "k", "1")).get();
+      producer.commitTransaction();
+    }
+    assertThat(values(fragile, "read_committed")).containsExactly("1", "1");
+  }
+
+  @Test
+  void aCommitWhoseMarkerWasDroppedSurvivesTheNextFailedTransaction() throws Exception {
+    Config config = installWithOneReplica();
+    publish(fragile, 1);
+    CompletableFuture<String> committer =
+        killAtSend(record -> record.topic().equals(config.topics().published()));
+    try (Part dispatcher = new Assembly(config).startDispatcher(List.of(), List.of())) {
+      await().until(() -> done() == 1);
+      awaitNoLeader();
+      // The dispatcher knows by now that the topic is down. So the hook makes the same producer
+      // send a record there, as if it had not noticed yet.
+      AtomicBoolean diverted = new AtomicBoolean();
+      SendHook.beforeSend =
+          (id, record) ->
+              id.equals(committer.join())
+                      && record.topic().equals(healthy)
+                      && !diverted.getAndSet(true)
+                  ? new ProducerRecord<>(fragile, 0, record.key(), record.value())
+                  : record;
+      for (int n = 100; !diverted.get(); n++) {
+        publishAndAwait(healthy, n);
+      }
+
+      brokers.start();
+      await()
+          .until(
+              () ->
+                  dispatcher.report().troubles().stream()
+                      .anyMatch(line -> line.contains("blocks " + fragile + "-0 at offset 0")));
+      for (int n = 2; n < 6; n++) {
+        publishAndAwait(fragile, n);
+      }
+      assertThat(values(fragile, "read_committed")).containsExactly("1", "2", "3", "4", "5");
+      await().until(() -> !dispatcher.report().troubles().toString().contains(fragile));
+    }
+    assertThat(values(fragile, "read_uncommitted")).doesNotContain("filler");
+  }
+
+  @Test
+  void theDoctorWarnsOfTheseBrokersWithoutADenial() throws Exception {
+    Config config = installWithOneReplica();
+    List<String> earlier = brokers.denials();
+    assertThat(new Doctor(config).examine(Set.of(AffectedPart.DISPATCHER)).findings())
+        .anyMatch(finding -> finding.line().startsWith("warning  Kafka: version 4.3 can drop"));
+    assertThat(brokers.denials()).isEqualTo(earlier);
+  }
+
+  private Config installWithOneReplica() throws Exception {
+    brokers.start();
+    brokers.createTopic(healthy, List.of(1, 2, 3));
+    brokers.createTopic(fragile, List.of(3));
+    return install();
+  }
+
+  /**
+   * Kills the fragile topic's broker before such a record is sent, once it has stored another.
+   * Returns the transactional id.
+   */
+  private CompletableFuture<String> killAtSend(Predicate<ProducerRecord<byte[], byte[]>> point) {
+    CompletableFuture<String> producer = new CompletableFuture<>();
+    SendHook.beforeSend =
+        (id, record) -> {
+          if (!producer.isDone() && point.test(record)) {
+            await().until(() -> SendHook.STORED.contains(fragile));
+            brokers.kill(3);
+            producer.complete(id);
+          }
+          return record;
+        };
+    return producer;
+  }
+
+  private static void awaitNoLeader() {
+    await()
+        .ignoreExceptions()
+        .until(() -> brokers.partitions().stream().anyMatch(one -> one.leader() == null));
+  }
+
+  private void publishAndAwait(String topic, int number) {
+    long before = done();
+    publish(topic, number);
+    await().until(() -> done() > before);
+  }
+
+  /** Adds records of one key that are due. */
+  private void publish(String topic, int... numbers) {
+    for (int n : numbers) {
+      db.execute("select escapement.publish('/t', '%d', '%s', '%1$d', 'k')".formatted(n, topic));
+    }
+    decideEnqueued();
+  }
+
+  /** Reads up to the end of the log, and so waits for open transactions. */
+  private static List<String> values(String topic, String isolation) {
+    List<String> values = new ArrayList<>();
+    TopicPartition partition = new TopicPartition(topic, 0);
+    try (var all = consumer("read_uncommitted");
+        var consumer = consumer(isolation)) {
+      long end = all.endOffsets(List.of(partition)).get(partition);
+      consumer.assign(List.of(partition));
+      await(topic)
+          .pollInSameThread()
+          .until(
+              () -> {
+                consumer.poll(Duration.ofMillis(200)).forEach(one -> values.add(text(one.value())));
+                return consumer.position(partition) >= end;
+              });
+    }
+    return values;
+  }
+
+  private static String text(byte[] value) {
+    return value == null ? "filler" : new String(value, UTF_8);
+  }
+
+  private static KafkaConsumer<byte[], byte[]> consumer(String isolation) {
+    Map<String, Object> settings = new HashMap<>(brokers.client("consumer"));
+    settings.put("isolation.level", isolation);
+    settings.put("auto.offset.reset", "earliest");
+    return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
   /** Returns the settings of a dispatcher with the documented ACLs. */
@@ -106,6 +291,7 @@ class DeadPartitionKafkaTest {
     Map<String, String> settings = new HashMap<>();
     brokers.client("dispatch").forEach((name, value) -> settings.put("kafka." + name, "" + value));
     settings.put("kafka.bootstrap-servers", settings.remove("kafka.bootstrap.servers"));
+    settings.put("kafka.interceptor.classes", SendHook.class.getName());
     settings.put("topics.prefix", prefix);
     settings.put("topics.partitions", "1");
     settings.put("ledger.url", db.config().url());
@@ -136,6 +322,10 @@ class DeadPartitionKafkaTest {
                 (round + 1) * RECORDS - 1,
                 healthy,
                 fragile));
+    decideEnqueued();
+  }
+
+  private void decideEnqueued() {
     await()
         .until(
             () -> {
@@ -154,13 +344,9 @@ class DeadPartitionKafkaTest {
 
   /** Waits for the records from a number on. */
   private static List<Integer> read(String topic, int first) {
-    Map<String, Object> settings = new HashMap<>(brokers.client("consumer"));
-    settings.put("isolation.level", "read_committed");
-    settings.put("auto.offset.reset", "earliest");
     List<Integer> arrived = new ArrayList<>();
     TopicPartition partition = new TopicPartition(topic, 0);
-    ByteArrayDeserializer bytes = new ByteArrayDeserializer();
-    try (var consumer = new KafkaConsumer<>(settings, bytes, bytes)) {
+    try (var consumer = consumer("read_committed")) {
       consumer.assign(List.of(partition));
       await(topic)
           .pollInSameThread()
