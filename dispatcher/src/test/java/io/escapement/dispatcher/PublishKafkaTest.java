@@ -140,4 +140,39 @@ class PublishKafkaTest {
     f.awaitState("DONE", 80);
     assertThat(topics.values(missing)).isEqualTo(good.stream().map("later "::concat).toList());
   }
+
+  @Test
+  void aMissingTopicCostsNoAttemptsOnceItIsKnownAndItsRecordsThenArriveInOrder() {
+    String missing = topics.name("typo");
+    String healthy = topics.create("healthy", 1, Map.of());
+    topics.submit(missing, "k", "first", 0);
+    await().until(() -> f.db.number("select count(*) from escapement.deferred") == 1);
+    long attempts = f.db.number("select count(*) from escapement.attempt");
+    List<String> values = IntStream.range(0, 1_500).mapToObj(String::valueOf).toList();
+
+    f.submit(
+        values.size(),
+        i ->
+            Requests.request("r" + i)
+                .kind("kafka")
+                .value(
+                    "{\"topic\": \"%s\", \"key\": \"k\", \"value\": \"%d\"}"
+                        .formatted(missing, i)));
+    topics.submit(healthy, "k", "healthy", 0);
+
+    f.awaitState("DONE", 1);
+    await().until(() -> f.db.number("select count(*) from escapement.deferred") == 1_501);
+    assertThat(f.db.number("select count(*) from escapement.attempt")).isEqualTo(attempts + 1);
+
+    // Another dispatcher finds the topic in the ledger.
+    dispatcher.close();
+    f.start(f.config());
+    topics.create("typo", 1, Map.of());
+    f.awaitState("DONE", 1_502);
+    assertThat(topics.values(missing)).startsWith("first").endsWith(values.toArray(String[]::new));
+    assertThat(
+            f.db.column(
+                "select subject from escapement.problems() where problem = 'NOT_PUBLISHED'"))
+        .isEmpty();
+  }
 }

@@ -39,6 +39,7 @@ public final class KafkaChannels implements AutoCloseable {
   private final PublishProblems problems;
   private final RecordOrder order;
   private final MarkerRepair markers;
+  private final RefusedTopics refused;
   private final RecordPublisher publisher;
   private final RecordQueries answers;
   private boolean closed;
@@ -68,9 +69,12 @@ public final class KafkaChannels implements AutoCloseable {
               bytes -> clients.producer(id, bytes), targets, clients.timeout(), nanoClock));
     }
     this.markers = new MarkerRepair(clients, targets, log, problems, topics, nanoClock);
+    this.refused =
+        new RefusedTopics(
+            ledger.records(), names, targets, problems, topics.published(), nanoClock);
     this.publisher =
         new RecordPublisher(
-            senders, targets, log, markers, order, problems, ledger.attempts(), topics);
+            senders, targets, log, markers, refused, order, problems, ledger.attempts(), topics);
     this.answers = new RecordQueries(clients::fence, log, topics, problems);
   }
 
@@ -98,11 +102,14 @@ public final class KafkaChannels implements AutoCloseable {
 
   private void publishAndCheck() throws InterruptedException {
     List<RecordAttempt> first =
-        sends.poll(MarkerRepair.CHECK_EVERY.toNanos(), TimeUnit.NANOSECONDS);
+        sends.poll(
+            Math.min(MarkerRepair.CHECK_EVERY.toNanos(), refused.nanosUntilProbe()),
+            TimeUnit.NANOSECONDS);
     if (first != null) {
       publisher.publish(withRest(first, sends));
     }
     markers.check();
+    refused.probe();
   }
 
   private static List<RecordAttempt> withRest(

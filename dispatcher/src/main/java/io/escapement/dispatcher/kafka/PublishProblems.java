@@ -4,8 +4,10 @@ import io.escapement.errors.KafkaErrors;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.TopicNames;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -34,6 +36,7 @@ final class PublishProblems {
   private static final Duration SHOWN_FOR = Duration.ofMinutes(10);
 
   private final SequencedMap<Topic, Noted> recent = new LinkedHashMap<>();
+  private final Map<String, Long> rejections = new HashMap<>();
   private List<String> blocked = List.of();
   private final TopicNames topics;
   private final LongSupplier nanoClock;
@@ -77,7 +80,16 @@ final class PublishProblems {
     return line;
   }
 
-  /** A record has reached this topic. */
+  /** The ledger reports failed records, so this only logs the first of a topic in a while. */
+  synchronized void rejected(String topic, long task, String why) {
+    long now = nanoClock.getAsLong();
+    rejections.values().removeIf(at -> now - at > SHOWN_FOR.toNanos());
+    if (rejections.size() < MAX_PROBLEMS && rejections.putIfAbsent(topic, now) == null) {
+      LOG.warn("can't publish to {}: task {} has failed: {}", topic, task, why);
+    }
+  }
+
+  /** A record has reached this topic, or a probe has found it working. */
   synchronized void published(String topic) {
     if (!recent.isEmpty()) {
       List.of(topic, topics.published(), KAFKA)

@@ -42,6 +42,7 @@ final class RecordPublisher {
   private final TargetTopics targets;
   private final CommitLog log;
   private final MarkerRepair markers;
+  private final RefusedTopics refused;
   private final RecordOrder order;
   private final PublishProblems problems;
   private final AttemptCalls ledger;
@@ -52,6 +53,7 @@ final class RecordPublisher {
       TargetTopics targets,
       CommitLog log,
       MarkerRepair markers,
+      RefusedTopics refused,
       RecordOrder order,
       PublishProblems problems,
       AttemptCalls ledger,
@@ -60,6 +62,7 @@ final class RecordPublisher {
     this.targets = targets;
     this.log = log;
     this.markers = markers;
+    this.refused = refused;
     this.order = order;
     this.problems = problems;
     this.ledger = ledger;
@@ -226,10 +229,15 @@ final class RecordPublisher {
     PublishProblem ofLog = targets.refusal(own.published());
     List<OutgoingRecord> ready = new ArrayList<>();
     Set<Long> before = new HashSet<>();
+    Set<List<String>> reported = new HashSet<>();
     for (OutgoingRecord one : batch) {
       String topic = one.record.topic();
       PublishProblem refusal = ofLog == null ? targets.refusal(topic) : ofLog;
-      refusal = refusal == null ? held.get(topic) : refusal;
+      if (refusal == null) {
+        refusal = held.get(topic); // only for this producer
+      } else if (!own.owns(topic) && reported.add(List.of(one.claimed.channel(), topic))) {
+        refused.report(one.claimed.channel(), topic, refusal);
+      }
       if (one.attempt.isStopped()) {
         one.report(Seen.RELEASED, null);
       } else if (own.owns(topic)) {
@@ -271,12 +279,7 @@ final class RecordPublisher {
 
   private void reject(OutgoingRecord record, String why) {
     String topic = record.record.topic();
-    problems.note(
-        new PublishProblem(
-            topic,
-            "task %d has failed: %s".formatted(record.claimed.task(), why),
-            "send another record, or change the topic and retry: escapement tasks --state failed"),
-        true);
+    problems.rejected(topic, record.claimed.task(), why);
     record.report(Seen.REJECTED, "can't publish to " + topic + ": " + why);
   }
 

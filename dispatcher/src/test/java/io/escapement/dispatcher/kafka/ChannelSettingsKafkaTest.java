@@ -43,7 +43,11 @@ class ChannelSettingsKafkaTest extends PublisherFixture {
 
     assertThat(topics.values(topic)).isEqualTo(ids);
     assertThat(outcomes("large")).containsExactly("REJECTED");
-    assertThat(problems.lines()).singleElement().asString().contains("kafka.max.request.size");
+    assertThat(
+            db.column("select detail from escapement.problems() where problem = 'NOT_PUBLISHED'"))
+        .singleElement()
+        .asString()
+        .contains("kafka.max.request.size");
     assertThat(
             List.of(
                 "max.request.size", "batch.size", "request.timeout.ms", "transaction.timeout.ms"))

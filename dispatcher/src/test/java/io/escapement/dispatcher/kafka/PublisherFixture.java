@@ -55,8 +55,12 @@ abstract class PublisherFixture {
                   new TransactionalSender(
                       bytes -> producer(id, bytes), targets, clients.timeout(), this::nanos))
           .toList();
+  final RefusedTopics refused =
+      new RefusedTopics(
+          ledger.records(), Set.of("kafka"), targets, problems, own.published(), clock);
   final RecordPublisher publisher =
-      new RecordPublisher(senders, targets, log, markers, order, problems, ledger.attempts(), own);
+      new RecordPublisher(
+          senders, targets, log, markers, refused, order, problems, ledger.attempts(), own);
   final RecordQueries queries = new RecordQueries(this::fence, log, own, problems);
   final Queue<Runnable> afterOpen = new ArrayDeque<>();
   final Queue<Runnable> beforeBegin = new ArrayDeque<>();

@@ -6,6 +6,7 @@ import io.escapement.doctor.TopicRules.Scope;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.ledger.Ledger;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.operations.ServerChecks;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -70,6 +71,16 @@ public final class Doctor {
       users.retainAll(named);
     }
     found.addAll(checkKafka(users, ledger.queues(), ledger.maxPayloadBytes(), Scope.WITH_TENANTS));
+    if (users.contains(AffectedPart.INGEST)) {
+      found.addAll(IngestRules.checkSettings(config));
+    }
+    ledger.settings().ifPresent(settings -> found.addAll(IngestRules.checkOwner(config, settings)));
+    if (ledger.publishes()) {
+      try (Cluster cluster = Cluster.connect(config)) {
+        found.addAll(
+            topicRules(ledger.queues(), ledger.maxPayloadBytes()).checkPublishing(cluster, users));
+      }
+    }
     boolean publishes = ledger.publishes() && users.contains(AffectedPart.DISPATCHER);
     found.addAll(KafkaVersionRules.check(config, publishes));
     if (publishes) {
@@ -107,9 +118,13 @@ public final class Doctor {
         found.addAll(RelayAccess.checkAtStart(config));
       }
       Set<String> queues = Set.copyOf(ledger.queues());
-      int maxPayloadBytes = ledger.settings().maxPayloadBytes();
+      LedgerSettings settings = ledger.settings();
       if (withKafka) {
-        found.addAll(checkKafka(Set.of(part), queues, maxPayloadBytes, Scope.WITHOUT_TENANTS));
+        if (part == AffectedPart.INGEST || part == AffectedPart.RELAY) {
+          found.addAll(IngestRules.checkOwner(config, settings));
+        }
+        found.addAll(
+            checkKafka(Set.of(part), queues, settings.maxPayloadBytes(), Scope.WITHOUT_TENANTS));
         found.addAll(KafkaAccess.checkAtStart(config, part, queues));
       }
     }
@@ -125,18 +140,21 @@ public final class Doctor {
 
   private List<Finding> checkKafka(
       Set<AffectedPart> parts, Set<String> queues, int maxPayloadBytes, Scope scope) {
-    TopicRules rules =
-        new TopicRules(
-            config.topics(),
-            config.names(Key.DISPATCHER_QUEUES),
-            queues,
-            Boolean.parseBoolean(config.text(Key.INGEST_COMMANDS)),
-            maxPayloadBytes);
+    TopicRules rules = topicRules(queues, maxPayloadBytes);
     List<Finding> found = new ArrayList<>(ClientRules.check(config.kafkaClient(), maxPayloadBytes));
     try (Cluster cluster = Cluster.connect(config)) {
       found.addAll(rules.check(cluster, parts, scope));
     }
     found.removeIf(finding -> !finding.concerns(parts));
     return found;
+  }
+
+  private TopicRules topicRules(Set<String> queues, int maxPayloadBytes) {
+    return new TopicRules(
+        config.topics(),
+        config.names(Key.DISPATCHER_QUEUES),
+        queues,
+        Boolean.parseBoolean(config.text(Key.INGEST_COMMANDS)),
+        maxPayloadBytes);
   }
 }

@@ -27,8 +27,7 @@ class TopicRulesTest {
         .needed()
         .forEach(
             topic ->
-                facts.put(
-                    topic, described(4, 1, 1, false, "delete", "uncompressed", WEEK, USUAL)));
+                facts.put(topic, described(4, 1, 1, false, "delete", "uncompressed", WEEK, USUAL)));
     facts.put(
         "escapement.relay-position",
         described(1, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
@@ -48,8 +47,7 @@ class TopicRulesTest {
   @Test
   void compactedRequestsAreAnError() {
     facts.put(
-        "escapement.requests",
-        described(4, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
+        "escapement.requests", described(4, 1, 1, false, "compact", "uncompressed", WEEK, USUAL));
     expect("error  topic escapement.requests: cleanup.policy=compact");
   }
 
@@ -84,15 +82,13 @@ class TopicRulesTest {
         described(4, 1, 1, false, "delete", "uncompressed", 86_399_999L, USUAL));
     expect("warning  topic escapement.requests: retention.ms=86399999");
     facts.put(
-        "escapement.requests",
-        described(4, 1, 1, false, "delete", "uncompressed", -1L, USUAL));
+        "escapement.requests", described(4, 1, 1, false, "delete", "uncompressed", -1L, USUAL));
     assertThat(rules.check(facts, Set.of(), Set.of(), 1, Finding.ALL)).isEmpty();
   }
 
   @Test
   void requestsThatMayUnpackToMoreThanTheMemoryAreAWarning() {
-    facts.put(
-        "escapement.requests", described(4, 1, 1, false, "delete", "producer", WEEK, USUAL));
+    facts.put("escapement.requests", described(4, 1, 1, false, "delete", "producer", WEEK, USUAL));
     expect("warning  topic escapement.requests: compression.type=producer");
   }
 
@@ -137,14 +133,12 @@ class TopicRulesTest {
   @Test
   void replicasThatNeedNotBeInSyncAndUncleanElectionsAreWarnings() {
     facts.put(
-        "escapement.receipts",
-        described(4, 3, 1, true, "delete", "uncompressed", WEEK, USUAL));
+        "escapement.receipts", described(4, 3, 1, true, "delete", "uncompressed", WEEK, USUAL));
     assertThat(lines(Set.of(), 3))
         .anyMatch(line -> line.contains("escapement.receipts: min.insync.replicas=1"))
         .anyMatch(line -> line.contains("escapement.receipts: unclean.leader.election.enable"));
     facts.put(
-        "escapement.receipts",
-        described(4, 3, 2, false, "delete", "uncompressed", WEEK, USUAL));
+        "escapement.receipts", described(4, 3, 2, false, "delete", "uncompressed", WEEK, USUAL));
     assertThat(lines(Set.of(), 3)).noneMatch(line -> line.contains("escapement.receipts"));
   }
 
@@ -225,8 +219,7 @@ class TopicRulesTest {
           described(1, 3, 2, false, "delete", "uncompressed", 1_000L, USUAL));
     }
     expect("warning  topic escapement.requests.t0 and 9999 more: retention.ms=1000");
-    facts.put(
-        "escapement.requests.acme", described(1, 1, 1, false, "compact", "lz4", WEEK, 100));
+    facts.put("escapement.requests.acme", described(1, 1, 1, false, "compact", "lz4", WEEK, 100));
     assertThat(lines(Set.of(), 3))
         .anyMatch(line -> line.startsWith("error  topic escapement.requests.acme: cleanup.policy"))
         .anyMatch(line -> line.contains("acme: compression.type=lz4"))
@@ -292,7 +285,16 @@ class TopicRulesTest {
         .startsWith(line);
   }
 
-  private static TopicFacts described(int partitions, int replicas, Integer minInsync, Boolean unclean, String cleanup, String compression, Long retention, Integer maxBytes) {
-    return new TopicFacts(partitions, replicas, minInsync, unclean, cleanup, compression, retention, maxBytes, null);
+  private static TopicFacts described(
+      int partitions,
+      int replicas,
+      Integer minInsync,
+      Boolean unclean,
+      String cleanup,
+      String compression,
+      Long retention,
+      Integer maxBytes) {
+    return new TopicFacts(
+        partitions, replicas, minInsync, unclean, cleanup, compression, retention, maxBytes, null);
   }
 }
