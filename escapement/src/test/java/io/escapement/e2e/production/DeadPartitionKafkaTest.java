@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -72,6 +71,7 @@ class DeadPartitionKafkaTest {
   @AfterEach
   void removeHook() {
     SendHook.beforeSend = (id, record) -> record;
+    SendHook.afterStore = id -> {};
   }
 
   /** With one replica, the partition loses its leader. With two, too few stay in sync. */
@@ -109,8 +109,15 @@ class DeadPartitionKafkaTest {
     Config config = installWithOneReplica();
     publish(fragile, 1, 2);
     // Record 1 is stored. Record 2 is not, so the transaction fails.
-    var unused =
-        killAtSend(record -> record.topic().equals(fragile) && "2".equals(text(record.value())));
+    AtomicBoolean killed = new AtomicBoolean();
+    SendHook.beforeSend =
+        (id, record) -> {
+          if ("2".equals(text(record.value())) && !killed.getAndSet(true)) {
+            await().until(() -> SendHook.STORED.contains(fragile));
+            brokers.kill(3);
+          }
+          return record;
+        };
     try (Part dispatcher = new Assembly(config).startDispatcher(List.of(), List.of())) {
       await().until(() -> dispatcher.report().troubles().toString().contains(fragile));
       publish(healthy, 3);
@@ -158,8 +165,15 @@ class DeadPartitionKafkaTest {
   void aCommitWhoseMarkerWasDroppedSurvivesTheNextFailedTransaction() throws Exception {
     Config config = installWithOneReplica();
     publish(fragile, 1);
-    CompletableFuture<String> committer =
-        killAtSend(record -> record.topic().equals(config.topics().published()));
+    CompletableFuture<String> committer = new CompletableFuture<>();
+    // The commit log's leader may be killed too, so it must have stored its entry before.
+    Set<String> written = Set.of(fragile, config.topics().published());
+    SendHook.afterStore =
+        id -> {
+          if (SendHook.STORED.containsAll(written) && committer.complete(id)) {
+            brokers.kill(3);
+          }
+        };
     try (Part dispatcher = new Assembly(config).startDispatcher(List.of(), List.of())) {
       await().until(() -> done() == 1);
       awaitNoLeader();
@@ -206,24 +220,6 @@ class DeadPartitionKafkaTest {
     brokers.createTopic(healthy, List.of(1, 2, 3));
     brokers.createTopic(fragile, List.of(3));
     return install();
-  }
-
-  /**
-   * Kills the fragile topic's broker before such a record is sent, once it has stored another.
-   * Returns the transactional id.
-   */
-  private CompletableFuture<String> killAtSend(Predicate<ProducerRecord<byte[], byte[]>> point) {
-    CompletableFuture<String> producer = new CompletableFuture<>();
-    SendHook.beforeSend =
-        (id, record) -> {
-          if (!producer.isDone() && point.test(record)) {
-            await().until(() -> SendHook.STORED.contains(fragile));
-            brokers.kill(3);
-            producer.complete(id);
-          }
-          return record;
-        };
-    return producer;
   }
 
   private static void awaitNoLeader() {

@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerInterceptor;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -22,6 +23,9 @@ public final class SendHook
   /** Gets the transactional id and the record, and returns the record to send. */
   static volatile BiFunction<String, ProducerRecord<byte[], byte[]>, ProducerRecord<byte[], byte[]>>
       beforeSend = (id, record) -> record;
+
+  /** Gets the transactional id when a record is stored. The commit waits for it to return. */
+  static volatile Consumer<String> afterStore = id -> {};
 
   /** The topics that have stored a record. */
   static final Set<String> STORED = ConcurrentHashMap.newKeySet();
@@ -42,6 +46,7 @@ public final class SendHook
   public void onAcknowledgement(RecordMetadata stored, Exception failure) {
     if (failure == null) {
       STORED.add(stored.topic());
+      afterStore.accept(transactionalId);
     }
   }
 
