@@ -6485,7 +6485,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 615ccef0dbd248f5f77ee1550fa8bbdd
+  body 657ec6861b8c321c32ca70635f2ccacd
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has

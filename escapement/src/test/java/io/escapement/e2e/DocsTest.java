@@ -87,7 +87,8 @@ class DocsTest {
     Path migrations = Path.of("../ledger/src/main/resources/io/escapement/ledger/migration");
     String problems =
         Files.readString(migrations.resolve("operations/R__problems.sql"))
-            + Files.readString(migrations.resolve("operations/R__request_problems.sql"));
+            + Files.readString(migrations.resolve("operations/R__request_problems.sql"))
+            + Files.readString(migrations.resolve("records/R__record_monitoring.sql"));
     String manual = Files.readString(DOCS.resolve("reference/problems.md"));
     assertThat(manual).contains("LEDGER_FULL", "LEDGER_FILLING", "TENANT_FULL", "TENANT_FILLING");
     List<String> names = PROBLEM.matcher(problems).results().map(name -> name.group(1)).toList();

@@ -249,9 +249,8 @@ class UpEndToEndTest {
     for (GuidePage page : GuidePage.all()) {
       commands.run(page);
     }
-    String replaced =
-        "escapement.requests where subject in ('anna', 'ben') and outcome = 'REPLACED'";
-    await().until(() -> count(ledger, replaced) == 2);
+    String replaced = "escapement.requests where subject like '%/call-17' and outcome = 'REPLACED'";
+    await().until(() -> count(ledger, replaced) == 1);
     await()
         .until(
             () ->

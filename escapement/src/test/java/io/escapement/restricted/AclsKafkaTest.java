@@ -129,7 +129,9 @@ class AclsKafkaTest {
               .with("ESCAPEMENT_TOPICS_PREFIX", "setup")
               .with("ESCAPEMENT_TOPICS_PARTITIONS", "1");
       String principal = "--kafka-principal=User:" + user;
-      String[] setup = {"setup", "My Shop", "--login", login, "--with-server", principal};
+      String[] setup = {
+        "setup", "My Shop", "--login", login, "--with-server", "--topic=orders.*", principal
+      };
       assertThat(escapement.call(setup).err()).contains("there is no login").hasLineCount(1);
       assertThat(escapement.call("setup", "shop", "--kafka-principal=shop").err())
           .contains("write User:NAME");
@@ -156,6 +158,11 @@ class AclsKafkaTest {
               "escapement.tasks.queue=my-shop",
               "escapement.topics.prefix=setup",
               "escapement.server.enabled=true");
+      assertThat(own.column("select unnest(topics) from escapement.kinds"))
+          .containsExactly("orders.*");
+      assertThat(escapement.call("setup", "shop", "--topic=setup.later").err())
+          .contains("a topic of your own")
+          .hasLineCount(1);
       String password = "select rolpassword from pg_authid where rolname like 'Acl%'";
       String before = own.column(password).getFirst();
       assertThat(escapement.with("APPLICATION_PASSWORD", "other").call(setup).out())
@@ -263,7 +270,7 @@ class AclsKafkaTest {
     await().until(() -> !broker.admin().listTopics().names().get().contains("fresh.delayed"));
     try (Warnings warnings = new Warnings("io.escapement.kafka")) {
       assertThat(createTopics(noCreate)).as("an upgrade").isNotEmpty();
-      assertThat(warnings.about("only a Kafka channel needs the topics fresh.delayed")).hasSize(1);
+      assertThat(warnings.about("only a Kafka channel needs the topics fresh.later")).hasSize(1);
     }
     Config blind = user("migrate", "blind", on("blind.", AclOperation.DESCRIBE_CONFIGS));
     try (Warnings warnings = new Warnings("io.escapement.kafka")) {

@@ -104,7 +104,7 @@ final class RefusedTopics {
         problems.published(one.topic());
         ledger.resumeTopic(one.channel(), one.topic());
       } else {
-        ledger.refuseTopic(one.channel(), one.topic(), refusal.line());
+        ledger.refuseTopic(one.channel(), one.topic(), problems.note(refusal, false));
       }
     }
   }

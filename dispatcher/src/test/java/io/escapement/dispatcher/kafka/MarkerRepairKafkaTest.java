@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Markers are cut from a broker's log at exact points of the publisher's work. */
-@Tag("production")
+@Tag("long")
 class MarkerRepairKafkaTest extends PublisherFixture {
   private static DamagedBroker broker;
 

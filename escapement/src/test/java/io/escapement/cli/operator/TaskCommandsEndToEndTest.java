@@ -97,7 +97,7 @@ class TaskCommandsEndToEndTest {
             String.join(
                 " ", page.at("/tasks/0").properties().stream().map(Map.Entry::getKey).toList()))
         .isEqualTo(
-            "task source id kind tenant channel queue key state attempt at acceptedAt"
+            "task source id kind tenant channel queue key topic targetKey state attempt at acceptedAt"
                 + " cancelRequested outcome detail");
   }
 

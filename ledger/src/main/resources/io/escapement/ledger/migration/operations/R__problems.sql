@@ -85,7 +85,7 @@ as $$
       f(rank, severity, problem, beginning, subject) on starts_with(t.trouble, f.beginning)
     where not exists (select from of_records r where starts_with(r.detail, split_part(t.trouble, '; to fix it: ', 1)))
     union all
-    select case problem when 'RECORD_REPLACED' then 14 else 6 end, 'LOOK', * from of_records
+    select 6, 'LOOK', * from of_records
     union all
     select 2, 'ACT', 'NO_' || upper(p.part), p.part,
            (select max(seen_at) from silent s where s.part = p.part),
