@@ -5205,7 +5205,7 @@ function escapement.internal_records_read(p_topic text, p_topic_id uuid, p_parti
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 12c30e734432dcd9d4ba34c7934fd50e
+  body 175b5ca5e41300d173952de8e3da6533
 grant execute to escapement_ingest
 comment The caller has seen that a topic's partitions ended at the offsets p_ends, at the time p_at or later.
 Returns whether ingest has reached them all, and then stores p_at.
@@ -6534,10 +6534,10 @@ function escapement.put_off_records(p_tasks bigint[])
   returns SETOF escapement.claim_refusal
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 184286db4dd97a79228edf0c675b7ecb
+  body f8babd3185269fd5b6a982093f2287cd
 comment Takes the records for which record_waits() out of the due tasks, without an attempt. Those of refused
-topics are deferred. The others become due again after a quarter of the time that they have waited.
-Returns the answers of lease_tasks().
+topics are deferred. The others become due again after half the time that they have waited, or
+when internal_records_read() lets them go. Returns the answers of lease_tasks().
 
 function escapement.quarantine(p_task bigint, p_reason text DEFAULT NULL::text)
   returns text

@@ -118,7 +118,9 @@ class DelayedRecordsPostgresTest {
     assertThat(claim()).isEmpty();
 
     if (read) {
+      sql.run("update task set due_at = now() + interval '2 min'");
       reportEnds();
+      assertThat(sql.run("select due_at <= now() from task")).containsExactly("t");
     } else {
       sql.run("update task set record_due = record_due - interval '5 min'");
       sql.run(

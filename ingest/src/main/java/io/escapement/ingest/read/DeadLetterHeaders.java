@@ -75,6 +75,7 @@ final class DeadLetterHeaders {
   }
 
   /** The key and headers for the record's own dead letter. */
+  @SuppressWarnings("NullAway") // NullAway misses that the key is nullable.
   RecordEnvelope envelope(byte @Nullable [] key, boolean withoutValue) {
     List<RecordEnvelope.Header> all = new ArrayList<>();
     original.forEach(header -> all.add(new RecordEnvelope.Header(header.key(), header.value())));

@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,7 +83,7 @@ final class HeaderTimes {
     }
     try {
       Duration java = Duration.parse(text);
-      return BigDecimal.valueOf(java.getSeconds())
+      return BigDecimal.valueOf(java.toSeconds())
           .movePointRight(3)
           .add(BigDecimal.valueOf(java.toNanosPart(), 6));
     } catch (DateTimeParseException e) {
@@ -117,15 +119,19 @@ final class HeaderTimes {
       return standard;
     }
     String bare = AFTER_OFFSET.matcher(text).replaceFirst("");
-    for (DateTimeFormatter format : WITH_NAMES) {
-      try {
-        return OffsetDateTime.parse(bare.replaceFirst(" (UTC|GMT) ", " +0000 "), format)
-            .toInstant();
-      } catch (DateTimeParseException e) {
-        continue;
-      }
+    Optional<Instant> named =
+        WITH_NAMES.stream()
+            .flatMap(format -> parse(bare.replaceFirst(" (UTC|GMT) ", " +0000 "), format))
+            .findFirst();
+    return named.isPresent() ? named.get() : RequestTimes.tryParse(bare);
+  }
+
+  private static Stream<Instant> parse(String text, DateTimeFormatter format) {
+    try {
+      return Stream.of(OffsetDateTime.parse(text, format).toInstant());
+    } catch (DateTimeParseException e) {
+      return Stream.empty();
     }
-    return RequestTimes.tryParse(bare);
   }
 
   private static boolean isEpochSecond(BigDecimal number) {

@@ -202,7 +202,7 @@ select admit('{own.later}', '{00000000-0000-0000-0000-00000000000a}', '{0}', '{n
 select internal_record_sources() -- record_source_pkey record_source
 select claim_tasks('v', array(select first_task from intent where (namespace, event_id) = ('/own.later', '0-1'))) -- record_source_pkey record_source
 select internal_read_records_ahead('00000000-0000-0000-0000-00000000000a', 0, '{2}', '{/own.later}', '{0-2}', '{acme}', '{kafka}', '{id}', '{0}') -- record_source_pkey record_source
-select internal_records_read('own.later', '00000000-0000-0000-0000-00000000000a', '{0}', '{2}', clock_timestamp()) -- record_source_pkey record_source
+select internal_records_read('own.later', '00000000-0000-0000-0000-00000000000a', '{0}', '{2}', clock_timestamp()) -- record_source_pkey record_source task_cancellable_record
 select internal_refuse_topic('kafka', 'topic', 'missing')
 select claim_tasks('v', tasks('record', 'record2')) -- refused_topic refused_topic_pkey
 update refused_topic set probe_at = now() -- refused_topic refused_topic_pkey

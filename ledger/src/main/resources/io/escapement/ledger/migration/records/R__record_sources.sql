@@ -237,6 +237,7 @@ declare
   c_source constant text := '/' || p_topic;
   v_behind int;
   v_decided boolean;
+  v_before timestamptz;
 begin
   select min(u.partition) filter (where coalesce(greatest(p.position, p.read_ahead_to), 0) < u.end_offset),
          bool_and(coalesce(p.position, 0) >= u.end_offset) is not false
@@ -245,9 +246,24 @@ begin
     left join ingest_position p on p.topic_id = p_topic_id and p.partition = u.partition;
 
   -- It waits for no admission, which may have locked both tables.
+  select read_until into v_before from record_source where source = c_source for update skip locked;
   update record_source set behind = v_behind, read_until = case when v_behind is null then p_at else read_until end
-  where source = (select source from record_source where source = c_source for update skip locked)
-    and read_until < p_at and (v_behind is null or v_behind is distinct from behind);
+  where source = c_source and v_before < p_at and (v_behind is null or v_behind is distinct from behind);
+  if found and v_behind is null then
+    -- Records that were put off for long need not wait that out. Distinct times keep their order.
+    with waiting as materialized (
+      select row_id, row_number() over (order by record_due desc, id desc) as later from (
+        select ctid as row_id, id, record_due from task
+        where key_hash is not null and state = 'SCHEDULED' and record_due > v_before and record_due <= p_at
+          and attempt = 0 and due_at > now() + interval '100 milliseconds'
+        order by record_due limit 20000 for update skip locked) t
+    ),
+    released as (
+      update task t set due_at = now() - w.later * interval '1 microsecond' from waiting w where t.ctid = w.row_id
+      returning task_hint(t) as hint
+    )
+    insert into outbox (events) select string_agg(hint, chr(10)) from released having count(*) > 0;
+  end if;
   if v_decided then
     delete from latest_record where ctid = any(array(
       select ctid from latest_record where source = c_source and seen_at < p_at

@@ -15,8 +15,8 @@ begin
 end $$;
 
 -- Takes the records for which record_waits() out of the due tasks, without an attempt. Those of refused
--- topics are deferred. The others become due again after a quarter of the time that they have waited.
--- Returns the answers of lease_tasks().
+-- topics are deferred. The others become due again after half the time that they have waited, or
+-- when internal_records_read() lets them go. Returns the answers of lease_tasks().
 create or replace function escapement.put_off_records(p_tasks bigint[]) returns setof escapement.claim_refusal
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
@@ -26,7 +26,8 @@ declare
 begin
   for r in
     with locked as materialized (
-      select t.id, t.intent_id, t.record_due, (
+      select t.id, t.intent_id, t.record_due,
+             greatest(t.record_due, (select accepted_at from intent where id = t.intent_id)) as waits_since, (
                -- The lock keeps the row until its deferred records are committed.
                select f.id from refused_topic f
                where f.id = refused_topic_id(t.kind, record_topic_of(t)) and f.opened_at is null
@@ -41,8 +42,8 @@ begin
       where l.refused is not null
     )
     update task t
-    set due_at = case when l.refused is null then clock_timestamp()
-      + least(greatest((now() - t.record_due) / 4, interval '25 milliseconds'), interval '2 seconds') end
+    set due_at = case when l.refused is null then greatest(clock_timestamp() + interval '25 milliseconds',
+      least(now() + (now() - l.waits_since) / 2, l.waits_since + longest_read_wait())) end
     from locked l where t.id = any(p_tasks) and t.id = l.id
     returning t.id, t.state, t.tenant, t.kind, t.channel, t.slot, t.due_at,
       case when t.due_at is not null then hint_line(t.queue, t.id, t.tenant, t.slot, to_micros(t.due_at)) end as hint
