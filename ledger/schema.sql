@@ -296,7 +296,8 @@ type escapement.verdict as (
   survivors escapement.rival[],
   record_due timestamp with time zone,
   record_key bigint,
-  record_topic text
+  record_topic text,
+  yields boolean
 )
 
 type escapement.waiting_task as (
@@ -708,11 +709,12 @@ table escapement.latest_record (
   event_id text not null,
   issued bigint not null,
   replaced bigint,
+  pending boolean not null default false,
   seen_at timestamp with time zone not null default clock_timestamp()
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0, autovacuum_vacuum_threshold=5000)
-constraint latest_record_pkey PRIMARY KEY (key_hash, topic_id, partition)
+constraint latest_record_pkey PRIMARY KEY (key_hash, topic_id, partition, pending)
 CREATE INDEX latest_record_age ON escapement.latest_record USING btree (source, seen_at)
-CREATE UNIQUE INDEX latest_record_pkey ON escapement.latest_record USING btree (key_hash, topic_id, partition)
+CREATE UNIQUE INDEX latest_record_pkey ON escapement.latest_record USING btree (key_hash, topic_id, partition, pending)
 comment The last record of each id in each partition, while an earlier one of that id may still be undecided.
 
 table escapement.ledger (
@@ -891,8 +893,10 @@ table escapement.refused_topic (
   problem text not null,
   refused_at timestamp with time zone not null,
   probe_at timestamp with time zone not null,
+  probed_at timestamp with time zone not null default now(),
   opened_at timestamp with time zone,
-  relapses integer not null default 0
+  relapses integer not null default 0,
+  works_for text
 )
 constraint refused_topic_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX refused_topic_pkey ON escapement.refused_topic USING btree (id)
@@ -1091,7 +1095,8 @@ table escapement.task (
   schedule text[],
   record_due timestamp with time zone,
   record_key bigint,
-  record_topic text
+  record_topic text,
+  record_waits_since timestamp with time zone
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint task_pkey PRIMARY KEY (id)
 CREATE INDEX task_cancellable_record ON escapement.task USING btree (record_due) WHERE ((key_hash IS NOT NULL) AND (record_due IS NOT NULL) AND (state = 'SCHEDULED'::escapement.task_state))
@@ -1498,7 +1503,8 @@ view escapement.blocked_record_keys (
             schedule,
             record_due,
             record_key,
-            record_topic
+            record_topic,
+            record_waits_since
            FROM task
           WHERE ((record_key = record_key) AND (state <= 'CLAIMED'::task_state) AND ((state <> 'UNKNOWN'::task_state) OR (due_at IS NOT NULL)))
           ORDER BY record_due, id
@@ -1842,6 +1848,7 @@ view escapement.key_heads (
             record_due,
             record_key,
             record_topic,
+            record_waits_since,
             internal_state(*) AS name,
             internal_status(*) AS status
            FROM task t_1
@@ -2240,7 +2247,8 @@ view escapement.outstanding (
   schedule text[],
   record_due timestamp with time zone,
   record_key bigint,
-  record_topic text
+  record_topic text,
+  record_waits_since timestamp with time zone
 ) as
  SELECT id,
     intent_id,
@@ -2267,7 +2275,8 @@ view escapement.outstanding (
     schedule,
     record_due,
     record_key,
-    record_topic
+    record_topic,
+    record_waits_since
    FROM task
   WHERE (state = ANY (ARRAY['SCHEDULED'::task_state, 'UNKNOWN'::task_state]))
 UNION ALL
@@ -2296,7 +2305,8 @@ UNION ALL
     schedule,
     record_due,
     record_key,
-    record_topic
+    record_topic,
+    record_waits_since
    FROM task
   WHERE (state = 'CLAIMED'::task_state)
 UNION ALL
@@ -2325,7 +2335,8 @@ UNION ALL
     schedule,
     record_due,
     record_key,
-    record_topic
+    record_topic,
+    record_waits_since
    FROM task
   WHERE (state = 'QUARANTINED'::task_state);
 comment The tasks that have not ended. Each part has the predicate of a partial index, so that ended tasks
@@ -3009,7 +3020,11 @@ view escapement.task_summaries (
         END AS key,
     internal_status(*) AS status,
     attempt,
-    COALESCE(claimed_at, due_at,
+    COALESCE(claimed_at,
+        CASE
+            WHEN ((state = 'SCHEDULED'::task_state) AND (attempt = 0) AND (record_waits_since >= record_due)) THEN record_due
+            ELSE NULL::timestamp with time zone
+        END, due_at,
         CASE state
             WHEN 'SCHEDULED'::task_state THEN COALESCE(( SELECT due_at
                FROM deferred d
@@ -3469,7 +3484,7 @@ function escapement.budget_problems()
   language sql, stable, parallel unsafe, security definer
   set enable_hashjoin=on
   set search_path=escapement, pg_temp
-  body 628a596086ca3067c18d0bacdd179ad6
+  body 6f681a32f140a6a8a32d249e9aabba14
 comment The rows of problems() about budgets: FILLING from 80 %, FULL from 95 %. The 20 fullest also
 report how many of their tasks are due later than a day from now.
 
@@ -3542,9 +3557,10 @@ function escapement.cancel_overtaken(p_partitions escapement.batch_partition[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 3fc41689d9200a1ba39eda84b8d7904d
+  body b01b5e8fe7141d2952e47ea5b9e2b69f
 comment Cancels the undecided records that a later one has overtaken. They lose their key, so that they
-replace nothing. It locks the budgets, so that concurrent admissions see each other's records.
+replace nothing. A later replacement in this batch may yet be refused, so the record only yields to
+it. It locks the budgets, so that concurrent admissions see each other's records.
 
 function escapement.cancel_replaced_tasks(p_verdicts escapement.verdict[])
   returns void
@@ -3853,7 +3869,7 @@ function escapement.compare_with_predecessors(r escapement.request, v escapement
   returns escapement.verdict
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 67423803f444e3164010146fc79b9a96
+  body f334ac71b8a0a4d250a5c54baeb83540
 comment Compares the request r with its predecessors. Returns the verdict v with the survivors, and with
 the net charge to the budget. A predecessor that another transaction has locked frees no budget,
 because that transaction may be claiming it.
@@ -4299,7 +4315,7 @@ comment The channels of a notification: those of the kind that the recipient has
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key, task.record_topic FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR ((t.state = 'FAILED'::escapement.task_state) AND (EXISTS ( SELECT FROM escapement.failed_record WHERE (failed_record.task_id = t.id) OFFSET 0))) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
+  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key, task.record_topic, task.record_waits_since FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR ((t.state = 'FAILED'::escapement.task_state) AND (EXISTS ( SELECT FROM escapement.failed_record WHERE (failed_record.task_id = t.id) OFFSET 0))) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
 comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
 A task ends with its last attempt, or with a cancellation in the audit log. A failed record stays
 until somebody acts.
@@ -4495,19 +4511,19 @@ grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
 SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
 
-function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50, p_topic text DEFAULT NULL::text)
+function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50, p_topic text DEFAULT NULL::text, p_target_keys boolean DEFAULT false)
   returns TABLE(tasks bigint[], next_page text)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body fb518a696f6590a35fa1b11fef0d8bb6
+  body f8d146694aa2e7586954af8636398c56
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
 status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
 p_topic is the target topic of records, or a prefix followed by *. With it, p_key is their target key.
-Without it, p_key is a request's subject, or a record's target key or escapement-id.
+Without it, p_key is a request's subject, and with p_target_keys also a record's target key or escapement-id.
 
 A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 Unless next_page is null, pass it as p_after with the same filters to go on.
@@ -5146,17 +5162,17 @@ grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
 it.
 
-function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition integer, p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[])
+function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition integer, p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_cancels boolean[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body d241ce5b59969d84fc2725256030958b
+  body 2efcfc1f8ad1b099fc32d56f7d9f220b
 grant execute to escapement_ingest
-comment Applies the cancellations and replacements that a held partition has behind its position. They cancel
-the earlier record of their id now, which makes room, and are admitted in their turn.
+comment Notes the records with ids that a held partition has behind its position; they are admitted in their
+turn. A cancellation cancels the stored record of its id now, which makes room.
 
 function escapement.internal_reclaim(p_queue text, p_slots integer[], p_kinds text[], p_limit integer, p_leases_from timestamp with time zone, p_from timestamp with time zone)
   returns TABLE(task_id bigint, tenant text, slot integer, due_at timestamp with time zone, more boolean)
@@ -5175,7 +5191,7 @@ Expiry depends only on time, so it needs no grant.
 
 If a task's rows or definitions make its transition fail, the task is quarantined with the reason.
 
-function escapement.internal_record_sources()
+function escapement.internal_record_sources(p_topics text[])
   returns TABLE(topic text, check_at timestamp with time zone, clock timestamp with time zone)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -5183,9 +5199,10 @@ function escapement.internal_record_sources()
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body e53841c41c0a077018e0dd38a04082af
+  body 8f51cfb9279cb27f75b724d61d568cad
 grant execute to escapement_ingest
-comment record_source_checks() with the database's time. From the first call on, records wait for their topics.
+comment record_source_checks() with the database's time. From the first call on, the records of p_topics wait
+for them, also those that an earlier release has stored.
 
 function escapement.internal_record_target(p_content_type text, p_value bytea)
   returns text[]
@@ -5210,14 +5227,15 @@ grant execute to escapement_ingest
 comment The caller has seen that a topic's partitions ended at the offsets p_ends, at the time p_at or later.
 Returns whether ingest has reached them all, and then stores p_at.
 
-function escapement.internal_refuse_topic(p_kind text, p_topic text, p_problem text)
+function escapement.internal_refuse_topic(p_kind text, p_topic text, p_problem text, p_process text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 05e9c75023381824d5c99994a6acdcd8
+  body 948708a9a5ed3dffa57cfc45029dafbf
 grant execute to escapement_dispatcher
-comment Stores that a record or a probe has found a topic refused. p_problem is a line of PublishProblems. The
-time until the next probe doubles whenever a topic that seemed to work refuses a record.
+comment Stores that a record or a probe of p_process has found a topic refused. p_problem is a line of
+PublishProblems. The time until the next probe doubles whenever a topic that seemed to work is refused
+again. Dispatchers can have different rights, so a topic stays open while it works for another process.
 
 function escapement.internal_refused_topics(p_kinds text[])
   returns TABLE(kind text, topic text, wait_micros bigint)
@@ -5225,7 +5243,7 @@ function escapement.internal_refused_topics(p_kinds text[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 934a80a0430d814ab2ca8267075347a5
+  body b83048dabc13aef62b2475ca9be2af84
 grant execute to escapement_dispatcher
 comment The refused topics of some channels, those first that are to be probed next. A topic for which no
 record waits is forgotten a minute after it was last refused or opened.
@@ -5304,14 +5322,14 @@ grant execute to escapement_dispatcher
 comment Makes the postponed records of some keys due, in order, at most p_limit for each key. Returns
 these tasks. Also returns a row without a task for each key that has unpublished due records.
 
-function escapement.internal_resume_topic(p_kind text, p_topic text)
+function escapement.internal_resume_topic(p_kind text, p_topic text, p_process text)
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 4b879aacb13a4d2bd378f5995e49a161
+  body 01ed8cdd63be3a19e6cd01a12b0e6420
 grant execute to escapement_dispatcher
 comment Stores that a probe has found nothing wrong with a topic, and releases its next records, in their order.
 
@@ -5561,6 +5579,12 @@ function escapement.is_replaced(t escapement.task)
   body bb9ba6581860ba4cf199339226fabd01
 comment Whether a task was replaced while another transaction had locked it. It counts as cancelled.
 
+function escapement.is_resent(p_event_id text, p_partition integer, p_offset bigint)
+  returns boolean
+  language sql, stable, parallel safe
+  RETURN (NOT starts_with((p_event_id || '-'::text), concat(p_partition, '-', p_offset, '-')))
+comment Whether a record is a dead letter that was sent again. It has the id and the time of its original.
+
 function escapement.is_restricted(p_right text)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -5767,7 +5791,7 @@ comment When the policy NONE next looks for a late occurrence. A claimed one may
 function escapement.later_record(p_key uuid, p_topic_id uuid, p_partition integer, p_offset bigint, p_issued bigint)
   returns SETOF escapement.latest_record
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT l.key_hash, l.topic_id, l.partition, l."offset", l.source, l.event_id, l.issued, l.replaced, l.seen_at FROM escapement.latest_record l WHERE ((l.key_hash = later_record.p_key) AND CASE WHEN ((l.topic_id = later_record.p_topic_id) AND (l.partition = later_record.p_partition)) THEN (l."offset" > later_record.p_offset) ELSE (l.issued > later_record.p_issued) END) LIMIT 1; END
+  BEGIN ATOMIC SELECT l.key_hash, l.topic_id, l.partition, l."offset", l.source, l.event_id, l.issued, l.replaced, l.pending, l.seen_at FROM escapement.latest_record l WHERE ((l.key_hash = later_record.p_key) AND (NOT l.pending) AND CASE WHEN ((l.topic_id = later_record.p_topic_id) AND (l.partition = later_record.p_partition)) THEN (l."offset" > later_record.p_offset) ELSE (l.issued > later_record.p_issued) END) LIMIT 1; END
 comment The known record that was sent after one with the same id. Within a partition the offsets decide,
 and otherwise the timestamps.
 
@@ -6060,14 +6084,14 @@ comment Splits found lanes into new ones, oldest first, and stored ones whose tu
 keeps its turn, and goes back to the task that was found. If the end of a task has not woken its
 tenant's lanes, because they were locked, that happens now.
 
-function escapement.matching_entries(p_entries escapement.list_entry[], p_section text, f escapement.task_filter, p_topic text, p_limit integer)
+function escapement.matching_entries(p_entries escapement.list_entry[], p_section text, f escapement.task_filter, p_topic text, p_target_keys boolean, p_limit integer)
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set jit=off
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 93097593373e07e3f7dbc8942928381a
+  body 356c9035d93c05191c43bef494fac5b3
 comment The first p_limit of some entries of a section whose tasks match a filter.
 
 function escapement.matching_minute(r escapement.recurrence, p_from timestamp without time zone, p_end date, p_step integer)
@@ -6229,7 +6253,7 @@ function escapement.note_delayed_records(p_partitions escapement.batch_partition
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b5e52bb83d9f697cfc2b8ddc7e956f2e
+  body 2b1e0bce2e334fd6e2084d304813577e
 comment Runs when the tasks of a batch with delayed records are written. Remembers the records with ids, and
 returns the verdicts with the reasons for their receipts.
 
@@ -6534,7 +6558,7 @@ function escapement.put_off_records(p_tasks bigint[])
   returns SETOF escapement.claim_refusal
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body f8babd3185269fd5b6a982093f2287cd
+  body d153433ca52fc4d8780f9fc9782f8024
 comment Takes the records for which record_waits() out of the due tasks, without an attempt. Those of refused
 topics are deferred. The others become due again after half the time that they have waited, or
 when internal_records_read() lets them go. Returns the answers of lease_tasks().
@@ -6632,6 +6656,13 @@ function escapement.read_token(p_token text, OUT task bigint, OUT attempt intege
   body 9d7f50f4b4fff01ce3915bfb96ce8300
 comment The task, attempt and time of the claim that a token stands for. The time distinguishes it from a
 claim with the same numbers after a failover; see known_claims().
+
+function escapement.read_wait_start(t escapement.task)
+  returns timestamp with time zone
+  language sql, stable, parallel safe
+  RETURN CASE WHEN ((t).record_waits_since >= (t).record_due) THEN (t).record_waits_since ELSE now() END
+comment Since when a record has waited for ingest. That begins with its first claim, and not at its due time,
+because after an outage ingest needs its time too.
 
 function escapement.receipt_line(decision text, topic text, partition integer, "offset" bigint, tenant text, kind text, namespace text, event_id text, reason text, tasks text, retry_after bigint)
   returns text
@@ -6738,7 +6769,7 @@ function escapement.record_problems()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 6efaed4c51611340ffaf4fe1861e3d09
+  body b98e08ea1b74c7179e69a10064a6b6b9
 comment The rows of problems() about records.
 
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
@@ -6755,9 +6786,9 @@ another.
 function escapement.record_source_checks()
   returns TABLE(source text, check_at timestamp with time zone)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT s.source, CASE WHEN (s.read_until IS NULL) THEN now() ELSE LEAST(( SELECT t.record_due FROM escapement.task t WHERE ((t.key_hash IS NOT NULL) AND (t.record_due > s.read_until) AND (t.state = 'SCHEDULED'::escapement.task_state)) ORDER BY t.record_due LIMIT 1), ( SELECT (GREATEST(l.seen_at, s.read_until) + '00:00:00.25'::interval) FROM escapement.latest_record l WHERE (l.source = s.source) ORDER BY l.seen_at LIMIT 1)) END AS "least" FROM escapement.record_source s; END
+  BEGIN ATOMIC SELECT s.source, CASE WHEN (s.read_until IS NULL) THEN now() ELSE LEAST((s.read_until + '00:00:10'::interval), ( SELECT t.record_due FROM escapement.task t WHERE ((t.key_hash IS NOT NULL) AND (t.record_due > s.read_until) AND (t.state = 'SCHEDULED'::escapement.task_state)) ORDER BY t.record_due LIMIT 1), ( SELECT (GREATEST(l.seen_at, s.read_until) + '00:00:00.25'::interval) FROM escapement.latest_record l WHERE (l.source = s.source) ORDER BY l.seen_at LIMIT 1)) END AS "least" FROM escapement.record_source s; END
 comment For each topic of delayed records, when ingest should next find out how far it has read: at the due
-time of a record with an id, or to forget the rows of latest_record. Null if there is no need.
+time of a record with an id, to forget the rows of latest_record, or else for problems().
 
 function escapement.record_topic_of(t escapement.task)
   returns text
@@ -6878,9 +6909,9 @@ function escapement.replacement_text(v escapement.verdict, p_cancels boolean, p_
   returns text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 66700da617923b67846015db224cfed1
+  body 28d8948f0353224c4e5613f50adf9cdf
 comment What the receipt of an accepted record with an id says about the id's earlier record. The
-replacements of the batch are written. p_ahead is the task that it has cancelled before its turn.
+replacements of the batch are written. p_ahead is a task that it has cancelled outside its turn.
 
 function escapement.replacement_time()
   returns timestamp with time zone
@@ -7031,7 +7062,7 @@ function escapement.require_topic(p_kind text, p_content_type text, p_value byte
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 35a2d93919eb051bec2289baa2ae5301
+  body 7d46cb1ba3c692fa17bda00135393056
 comment Raises an error if the session's login may not publish a valid record.
 
 function escapement.require_visible_marks(p_tasks bigint[])
@@ -7722,6 +7753,15 @@ function escapement.store_schedule(s escapement.schedule)
 comment Stores a definition. Returns CREATED, CHANGED, UNCHANGED or REFUSED. REFUSED means that s is
 declared and the stored schedule is not. It locks and writes only if something changes.
 
+function escapement.stored_after(p_key uuid, p_kind text, p_issued bigint)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body f3de0427f255578012afd5370db2e5d6
+comment The identity of a stored record or cancellation of a key that was sent after p_issued; null if none is known.
+
 function escapement.stored_request(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
   language plpgsql, stable, parallel unsafe
@@ -7923,7 +7963,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body fe6f19e3f250d43aa32fc8abc0d71fb6
+  body cb73bd00c6d739c5a6f2fa36256ce0bc
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -7973,7 +8013,7 @@ function escapement.unread_partition(t escapement.task)
   returns integer
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4ff84971bd2764f97c741357cf374269
+  body a5e665efeb7475602036f330ecb9998b
 comment The partition that a due record waits for, or -1 if none is known; null if it does not wait. A
 record without a delay can't be cancelled before its due time.
 

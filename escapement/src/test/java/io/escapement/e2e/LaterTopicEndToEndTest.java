@@ -208,12 +208,22 @@ class LaterTopicEndToEndTest {
       ConsumerRecord<byte[], byte[]> letter = deadLetter(topic);
       pipeline.execute("select escapement.set_tenant('later-tiny', 1, 1000)");
 
-      producer
-          .send(new ProducerRecord<>(later, null, letter.key(), letter.value(), letter.headers()))
-          .get();
+      for (int i = 0; i < 2; i++) {
+        producer
+            .send(new ProducerRecord<>(later, null, letter.key(), letter.value(), letter.headers()))
+            .get();
+      }
     }
 
     assertThat(read(topic, 1, "%k=%s;%h")).matches("k=v;own=1,escapement-id=[^,]+");
+    await()
+        .until(
+            () ->
+                pipeline.read(pipeline.topics().receipts()).stream()
+                    .anyMatch(
+                        receipt ->
+                            receipt.path("tenant").asText().equals("later-tiny")
+                                && receipt.path("decision").asText().equals("replay")));
   }
 
   @Test
@@ -223,7 +233,11 @@ class LaterTopicEndToEndTest {
       producer.send(record(0, topic, "v".repeat(400_000), "delay-ms=0")).get();
     }
 
-    assertThat(deadLetter(topic).value()).hasSize(400_000);
+    ConsumerRecord<byte[], byte[]> letter = deadLetter(topic);
+    assertThat(letter.value()).hasSize(400_000);
+    assertThat(letter.headers().lastHeader("escapement_reason").value())
+        .asString()
+        .contains("the limit is 262144");
   }
 
   @Test

@@ -151,7 +151,7 @@ public final class IngestAssembly implements AutoCloseable {
         jobs.put(DEFERRED, new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
         jobs.put(STORED_COMMANDS, new StoredCommands(ingest.catchUp(), stats));
         jobs.put("job-watch", new JobWatch(ingest, enqueued, this::wakeFor));
-        jobs.put(RECORD_SOURCES, new RecordSources(ingest.catchUp(), lookup, nanoClock));
+        jobs.put(RECORD_SOURCES, new RecordSources(ingest.catchUp(), topics, lookup, nanoClock));
         Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
         jobs.put(
             READ_AHEAD,

@@ -117,7 +117,9 @@ final class ReadAhead implements Loop.Body {
   private void store(
       PositionAdvance range, List<ConsumerRecord<byte[], byte[]>> records, int maxPayloadBytes) {
     if (topics.hasDelayedRecords(range.partition().topic())) {
-      DelayedReader reader = new DelayedReader(topics, maxPayloadBytes, InstantSource.system());
+      DelayedReader reader =
+          new DelayedReader(
+              topics, DelayedReader.keptBytes(maxPayloadBytes), InstantSource.system());
       List<Submission.Request> withIds = new ArrayList<>();
       for (ConsumerRecord<byte[], byte[]> record : records) {
         if (reader.read(record, 0) instanceof Submission.Request request

@@ -2,6 +2,7 @@ package io.escapement.ingest;
 
 import io.escapement.ingest.partition.TopicLookup;
 import io.escapement.ledger.PartitionKey;
+import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.CatchUpCalls;
 import io.escapement.ledger.admission.CatchUpCalls.RecordSource;
 import io.escapement.ledger.loop.Loop;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Tells the ledger up to which time the topics of delayed records are read. A record with an id is
  * not published before that, because its cancellation could be waiting in any partition.
  *
- * <p>It samples end offsets as {@link DeferredTasks} does, but for whole topics, and only when such
- * a record is due. Every process does this for all partitions.
+ * <p>It samples end offsets as {@link DeferredTasks} does, but for whole topics, and often only
+ * while such records are due. Every process does this for all partitions.
  */
 final class RecordSources implements Loop.Body {
 
@@ -48,11 +49,13 @@ final class RecordSources implements Loop.Body {
   }
 
   private final CatchUpCalls ledger;
+  private final List<String> names;
   private final TopicLookup lookup;
   private final LongSupplier nanoClock;
   private final Map<String, Topic> topics = new HashMap<>();
 
-  RecordSources(CatchUpCalls ledger, TopicLookup lookup, LongSupplier nanoClock) {
+  RecordSources(CatchUpCalls ledger, TopicNames names, TopicLookup lookup, LongSupplier nanoClock) {
+    this.names = List.of(names.later(), names.delayed());
     this.ledger = ledger;
     this.lookup = lookup;
     this.nanoClock = nanoClock;
@@ -62,11 +65,8 @@ final class RecordSources implements Loop.Body {
   public Duration runOnce() {
     Duration pause = JobWatch.SLEEP;
     KafkaException failure = null;
-    for (RecordSource source : ledger.recordSources()) {
+    for (RecordSource source : ledger.recordSources(names)) {
       Instant checkAt = source.checkAt();
-      if (checkAt == null) {
-        continue;
-      }
       try {
         Duration next =
             checkAt.isAfter(source.clock())

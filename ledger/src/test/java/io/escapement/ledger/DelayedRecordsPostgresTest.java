@@ -52,7 +52,7 @@ class DelayedRecordsPostgresTest {
           index,
           offset,
           "/" + TOPIC,
-          partition + "-" + offset,
+          "resent".equals(value) ? "7-7" : partition + "-" + offset,
           "acme",
           "kafka",
           id,
@@ -88,9 +88,7 @@ class DelayedRecordsPostgresTest {
           .containsExactlyInAnyOrder("with id", "without id");
       return;
     }
-    assertThat(catchUp.recordSources())
-        .singleElement()
-        .matches(one -> one.checkAt().isBefore(one.clock()));
+    assertThat(sources()).singleElement().matches(one -> one.checkAt().isBefore(one.clock()));
     assertThat(reportEnds()).isFalse();
 
     assertThat(claim()).containsExactly("without id");
@@ -107,14 +105,15 @@ class DelayedRecordsPostgresTest {
     assertThat(states()).containsExactly("0-0 CANCELLED", "0-1 CLAIMED", "1-0 CANCELLED");
     assertThat(problem("RECORDS_WAITING")).isEmpty();
     assertThat(sql.number("select count(*) from latest_record")).isZero();
-    assertThat(catchUp.recordSources().getFirst().checkAt()).isNull();
+    assertThat(sql.run("select check_at - read_until from record_source_checks(), record_source"))
+        .containsExactly("00:00:10");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void theWaitEndsWhenTheTopicIsReadOrAfterFiveMinutes(boolean read) {
     admit(record(0, "a", "v"));
-    catchUp.recordSources();
+    sources();
     assertThat(claim()).isEmpty();
 
     if (read) {
@@ -122,9 +121,12 @@ class DelayedRecordsPostgresTest {
       reportEnds();
       assertThat(sql.run("select due_at <= now() from task")).containsExactly("t");
     } else {
-      sql.run("update task set record_due = record_due - interval '5 min'");
+      // As after an outage: the five minutes count from the first claim.
+      sql.run("update intent set (issued_at, accepted_at) = ('2001-01-01', '2001-01-01')");
       sql.run(
-          "update intent set issued_at = issued_at - interval '5 min', accepted_at = accepted_at - interval '5 min'");
+          "update task set record_due = '2001-01-02', record_waits_since = null, due_at = now()");
+      assertThat(claim()).isEmpty();
+      sql.run("update task set record_waits_since = record_waits_since - interval '5 min'");
     }
 
     await().until(() -> claim().equals(List.of("v")));
@@ -145,7 +147,9 @@ class DelayedRecordsPostgresTest {
 
     assertThat(states()).containsExactly("0-0 CANCELLED", "1-0 CANCELLED");
     assertThat(reasons())
-        .containsExactly("nothing was cancelled", "already replaced by /own.later|1-0");
+        .containsExactly(
+            inOneBatch ? "cancelled task " + task("0-0") : "nothing was cancelled",
+            "already replaced by /own.later|1-0");
   }
 
   @Test
@@ -161,7 +165,7 @@ class DelayedRecordsPostgresTest {
   @Test
   void timestampsCountOnlyUntilTheTopicIsRead() {
     admit(cancellation(1, "a"));
-    catchUp.recordSources();
+    sources();
     reportEnds();
     sentSoFar = -10;
     admit(record(0, "a", "from a slow clock"));
@@ -223,7 +227,7 @@ class DelayedRecordsPostgresTest {
   }
 
   @Test
-  void behindAHeldRecordCancellationsAndReplacementsTakeEffectAndMakeRoom() {
+  void aCancellationBehindAHeldRecordTakesEffectAndMakesRoom() {
     sql.run("select set_limits(p_max_tasks => 1)");
     Sent[] sent = {
       record(0, "a", "stored"),
@@ -233,7 +237,7 @@ class DelayedRecordsPostgresTest {
     };
     admit(sent);
     assertThat(positions).containsEntry(0, 1L);
-    catchUp.recordSources();
+    sources();
     assertThat(reportEnds()).isFalse();
 
     List<Submission.Request> ahead = Stream.of(sent).map(one -> one.request(0)).toList();
@@ -244,8 +248,77 @@ class DelayedRecordsPostgresTest {
     admit(sent[1], sent[2], sent[3]);
     catchUp.readRecordsAhead(new PositionAdvance(key(0), 1L, 4), ahead);
     assertThat(claim()).containsExactly("replacement");
-    assertThat(reasons().subList(1, 3))
-        .containsExactly("already replaced by /own.later|0-3", "cancelled task " + task("0-0"));
+    assertThat(reasons().subList(2, 4))
+        .containsExactly("cancelled task " + task("0-0"), "replaced task " + task("0-1"));
+  }
+
+  @Test
+  void aReplacementBehindAHeldRecordHoldsBackTheStoredOneAndReplacesNothingIfItIsRefused() {
+    sql.run("select set_limits(p_max_tasks => 1)");
+    Sent[] sent = {
+      record(0, "a", "stored"), record(0, null, "held"), send(0, "a", "forbidden", "refused")
+    };
+    admit(sent);
+    catchUp.readRecordsAhead(new PositionAdvance(key(0), 1L, 3), List.of(sent[2].request(0)));
+    assertThat(reportEnds()).isTrue();
+    assertThat(claim()).isEmpty();
+
+    sql.run("select set_limits(p_max_tasks => 10)");
+    admit(sent[1], sent[2]);
+
+    sql.run("update task set due_at = now() where due_at is not null");
+    assertThat(claim()).containsExactlyInAnyOrder("stored", "held");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, new", "100, old"})
+  void aRecordYieldsToALaterOneOfItsBatchOnlyIfThatIsAccepted(int bytes, String survivor) {
+    sql.run("select set_tenant('acme', 10, %d)".formatted(bytes));
+    Sent old = record(0, "a", "old");
+    admit(record(1, "a", "new" + " ".repeat(200)), old);
+    reportEnds();
+
+    assertThat(claim()).map(String::strip).containsExactly(survivor);
+    assertThat(reasons().getLast()).startsWith(bytes == 100 ? "nothing" : "already replaced");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"record, newer", "cancellation, ''", "nothing, resent"})
+  void aDeadLetterThatIsSentAgainReplacesNothingThatWasSentAfterItsOriginal(
+      String meanwhile, String survivor) {
+    switch (meanwhile) {
+      case "record" -> admit(record(0, "a", "newer"));
+      case "cancellation" -> admit(cancellation(0, "a"));
+      default -> admit(cancellation(0, "b"));
+    }
+    reportEnds();
+    Sent now = record(0, "a", "resent");
+    admit(new Sent(0, now.offset(), start.minusSeconds(1), "a", "orders", "resent"));
+    reportEnds();
+
+    assertThat(String.join("", claim())).isEqualTo(survivor);
+  }
+
+  @Test
+  void theTimersOfAnEarlierReleaseWaitToo() {
+    admit(record(0, "a", "v"));
+    sql.run("delete from record_source; delete from latest_record");
+    sources();
+
+    assertThat(claim()).isEmpty();
+  }
+
+  @Test
+  void aPartitionThatStaysUnreadIsReportedWithoutADueRecord() {
+    admit(record(0, null, "v"));
+    assertThat(reportEnds()).isTrue();
+    record(1, null, "unread");
+    reportEnds();
+    assertThat(problem("RECORDS_WAITING")).isEmpty();
+
+    sql.run("update record_source set read_until = read_until - interval '30 s'");
+
+    assertThat(problem("RECORDS_WAITING")).singleElement().asString().contains("partition 1 of");
   }
 
   private Sent record(int partition, String id, String value) {
@@ -299,10 +372,14 @@ class DelayedRecordsPostgresTest {
         .forEach(held -> positions.put(partitions.get(held.positionIndex()), held.offset()));
   }
 
+  private List<CatchUpCalls.RecordSource> sources() {
+    return catchUp.recordSources(List.of(TOPIC));
+  }
+
   private boolean reportEnds() {
     Map<PartitionKey, Long> byKey = new HashMap<>();
     ends.forEach((partition, end) -> byKey.put(key(partition), end));
-    return catchUp.recordsRead(TOPIC, byKey, catchUp.recordSources().getFirst().clock());
+    return catchUp.recordsRead(TOPIC, byKey, sources().getFirst().clock());
   }
 
   private List<String> claim() {

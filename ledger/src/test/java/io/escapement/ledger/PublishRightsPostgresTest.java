@@ -83,7 +83,7 @@ class PublishRightsPostgresTest {
         List.of(
             "history('/rights_mailer', 'm')",
             "cancel('/rights_mailer', 'm')",
-            "internal_refuse_topic('kafka', 'both', 'x')")) {
+            "internal_refuse_topic('kafka', 'both', 'x', 'p')")) {
       assertThatThrownBy(() -> LoginSession.as(db, SHOP, "select escapement." + call))
           .hasMessageContaining("rights_shop may not");
     }

@@ -47,7 +47,7 @@ class RecordsOnCallPostgresTest {
     publish("select publish('/t', 'g' || n, 'gone', 'v', 'k') from generate_series(1, 300) n");
     publish("select publish('/t', 'ok', 'orders', 'v')");
     sql.run("update task set record_topic = null where " + ofEarlierRelease);
-    records.refuseTopic("kafka", "gone", MISSING);
+    records.refuseTopic("kafka", "gone", MISSING, "me");
 
     assertThat(claim()).containsExactly("ok");
     assertThat(sql.number("select sum(attempt) from task")).isOne();
@@ -71,28 +71,69 @@ class RecordsOnCallPostgresTest {
   @Test
   void aTopicThatSeemsToWorkGetsOneRecordAndThenTheOthersInOrder() {
     publish("select publish('/t', 'g' || n, 'gone', 'v') from generate_series(1, 4) n");
-    records.refuseTopic("kafka", "gone", MISSING);
+    records.refuseTopic("kafka", "gone", MISSING, "me");
     claim();
     sql.run("select cancel('/t', 'g3')");
     long firstWait = records.refusedTopics(List.of("kafka")).getFirst().waitMicros();
 
     resumeNow();
     assertThat(claim()).containsExactly("g1");
-    records.refuseTopic("kafka", "gone", MISSING);
+    records.refuseTopic("kafka", "gone", MISSING, "me");
     assertThat(sql.run("select relapses from refused_topic")).containsExactly("1");
     assertThat(firstWait).isLessThanOrEqualTo(2_000_000);
 
     resumeNow();
     resumeNow();
     assertThat(claim()).containsExactly("g2", "g4");
-    sql.run("update refused_topic set opened_at = now() - interval '2 min'");
+    sql.run("select observe(array[id], '{1}', '{ACCEPTED}') from task where state = 'CLAIMED'");
+    assertThat(
+            sql.run(
+                "select a.due_at = t.record_waits_since from attempt a join task t on t.id = a.task_id"))
+        .as("the wait counts as lateness")
+        .containsOnly("t");
+    sql.run("update refused_topic set (opened_at, refused_at) = ('2001-01-01', '2001-01-01')");
     assertThat(records.refusedTopics(List.of("kafka"))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDispatcherWithoutARightStopsNoTopicThatWorksForAnother(boolean otherRuns) {
+    records.refuseTopic("kafka", "gone", MISSING, "denied");
+    resumeNow();
+    sql.run("update refused_topic set probe_at = now() - interval '1 min' where " + !otherRuns);
+
+    records.refuseTopic("kafka", "gone", MISSING, "denied");
+
+    publish("select publish('/t', 'g', 'gone', 'v')");
+    assertThat(claim()).hasSize(otherRuns ? 1 : 0);
+  }
+
+  @Test
+  void aRecordThatHasExpiredIsAProblemToo() {
+    publish(
+        "select enqueue('/t', 'e', 'kafka', '{\"topic\": \"orders\"}', 'default', p_expires => now() + '1 hour')");
+    sql.run("update task set expires_at = now()");
+    sql.run("select reclaim('default', array(select generate_series(0, 255)), 10)");
+
+    assertThat(sql.run("select detail from problems() where problem = 'NOT_PUBLISHED'"))
+        .singleElement()
+        .asString()
+        .contains("TTL_EXPIRED; failed records: 1");
+  }
+
+  @Test
+  void aKeyWithoutATopicSelectsNoRecordUnlessThatIsAskedFor() {
+    publish("select publish('/t', '1', 'orders', 'v', '9')");
+
+    assertThat(sql.run("select unnest(tasks) from find_tasks(p_key => '9')")).isEmpty();
+    assertThat(sql.run("select unnest(tasks) from find_tasks(p_key => '9', p_target_keys => true)"))
+        .hasSize(1);
   }
 
   @Test
   void aTopicIsNotForgottenWhileAClaimDefersItsRecord() {
     publish("select publish('/t', 'g', 'gone', 'v')");
-    records.refuseTopic("kafka", "gone", MISSING);
+    records.refuseTopic("kafka", "gone", MISSING, "me");
     sql.run("update refused_topic set refused_at = now() - interval '2 min'");
     try (OwnerSession claiming = new OwnerSession(db)) {
       claiming.run("begin; select from claim_next('me', 'default', 10)");
@@ -199,7 +240,7 @@ class RecordsOnCallPostgresTest {
 
   private void resumeNow() {
     sql.run("update refused_topic set probe_at = now()");
-    records.resumeTopic("kafka", "gone");
+    records.resumeTopic("kafka", "gone", "me");
   }
 
   private void publish(String call) {
@@ -225,7 +266,7 @@ class RecordsOnCallPostgresTest {
     List<TaskSummary> found = new ArrayList<>();
     String after = null;
     do {
-      var page = db.reader().tasks().page(filter(state, topic, key), after, 1);
+      var page = db.reader().tasks().page(filter(state, topic, key).withTargetKeys(), after, 1);
       found.addAll(page.tasks());
       after = page.next();
     } while (after != null);

@@ -71,7 +71,7 @@ public final class KafkaChannels implements AutoCloseable {
     this.markers = new MarkerRepair(clients, targets, log, problems, topics, nanoClock);
     this.refused =
         new RefusedTopics(
-            ledger.records(), names, targets, problems, topics.published(), nanoClock);
+            ledger.records(), process, names, targets, problems, topics.published(), nanoClock);
     this.publisher =
         new RecordPublisher(
             senders, targets, log, markers, refused, order, problems, ledger.attempts(), topics);

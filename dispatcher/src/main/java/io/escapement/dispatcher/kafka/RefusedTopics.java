@@ -27,9 +27,11 @@ final class RefusedTopics {
   /** Another dispatcher may have reported a topic and then stopped. */
   private static final Duration ASK_EVERY = Duration.ofSeconds(5);
 
-  private static final Duration AFTER_A_CHANGE = Duration.ofMillis(100);
+  private static final Duration AFTER_A_RELEASE = Duration.ofMillis(100);
+  private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(2);
 
   private final RecordCalls ledger;
+  private final String process;
   private final Collection<String> channels;
   private final TargetTopics targets;
   private final PublishProblems problems;
@@ -40,12 +42,14 @@ final class RefusedTopics {
   /** {@code channels} is a live view of those that this dispatcher serves. */
   RefusedTopics(
       RecordCalls ledger,
+      String process,
       Collection<String> channels,
       TargetTopics targets,
       PublishProblems problems,
       String logTopic,
       LongSupplier nanoClock) {
     this.ledger = ledger;
+    this.process = process;
     this.channels = channels;
     this.targets = targets;
     this.problems = problems;
@@ -57,7 +61,7 @@ final class RefusedTopics {
   /** If the ledger does not answer, the topic's next record reports it again. */
   void report(String channel, String topic, PublishProblem refusal) {
     try {
-      ledger.refuseTopic(channel, topic, refusal.line());
+      ledger.refuseTopic(channel, topic, refusal.line(), process);
       nextNanos = nanoClock.getAsLong();
     } catch (LedgerException | LedgerUnavailableException e) {
       LOG.debug("the refusal of {} was not stored", topic, e);
@@ -78,8 +82,7 @@ final class RefusedTopics {
       List<RefusedTopic> refused = ledger.refusedTopics(channels);
       List<RefusedTopic> due = refused.stream().filter(one -> one.waitMicros() == 0).toList();
       if (!due.isEmpty()) {
-        probe(due);
-        waitNanos = AFTER_A_CHANGE.toNanos();
+        waitNanos = (probe(due) ? AFTER_A_RELEASE : AFTER_A_REFUSAL).toNanos();
       } else if (!refused.isEmpty()) {
         waitNanos =
             Math.min(waitNanos, TimeUnit.MICROSECONDS.toNanos(refused.getFirst().waitMicros()));
@@ -93,7 +96,9 @@ final class RefusedTopics {
     nextNanos = nanoClock.getAsLong() + waitNanos;
   }
 
-  private void probe(List<RefusedTopic> due) {
+  /** Returns whether one of them works. */
+  private boolean probe(List<RefusedTopic> due) {
+    boolean resumed = false;
     Set<String> topics = new HashSet<>(Set.of(logTopic));
     due.forEach(one -> topics.add(one.topic()));
     targets.load(topics);
@@ -102,10 +107,12 @@ final class RefusedTopics {
       PublishProblem refusal = ofLog == null ? targets.refusal(one.topic()) : ofLog;
       if (refusal == null) {
         problems.published(one.topic());
-        ledger.resumeTopic(one.channel(), one.topic());
+        ledger.resumeTopic(one.channel(), one.topic(), process);
+        resumed = true;
       } else {
-        ledger.refuseTopic(one.channel(), one.topic(), problems.note(refusal, false));
+        ledger.refuseTopic(one.channel(), one.topic(), problems.note(refusal, false), process);
       }
     }
+    return resumed;
   }
 }

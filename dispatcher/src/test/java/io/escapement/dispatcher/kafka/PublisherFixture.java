@@ -57,7 +57,7 @@ abstract class PublisherFixture {
           .toList();
   final RefusedTopics refused =
       new RefusedTopics(
-          ledger.records(), Set.of("kafka"), targets, problems, own.published(), clock);
+          ledger.records(), PROCESS, Set.of("kafka"), targets, problems, own.published(), clock);
   final RecordPublisher publisher =
       new RecordPublisher(
           senders, targets, log, markers, refused, order, problems, ledger.attempts(), own);

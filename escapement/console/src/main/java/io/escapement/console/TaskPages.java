@@ -51,7 +51,7 @@ final class TaskPages {
 
   Page list(Form form) throws HttpError {
     TaskFilter filter = filter(form);
-    TaskPage page = ledger.tasks().page(filter, form.optional("after"), PAGE);
+    TaskPage page = ledger.tasks().page(filter.withTargetKeys(), form.optional("after"), PAGE);
     return new Page(
         "Tasks",
         "tasks",

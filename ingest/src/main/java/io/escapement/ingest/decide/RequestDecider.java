@@ -63,7 +63,8 @@ public final class RequestDecider implements Decider {
       positions.add(part.advance());
       if (topics.hasDelayedRecords(part.partition().topic())) {
         DelayedReader delayed =
-            new DelayedReader(topics, reader.maxPayloadBytes(), InstantSource.system());
+            new DelayedReader(
+                topics, DelayedReader.keptBytes(reader.maxPayloadBytes()), InstantSource.system());
         part.records().forEach(record -> submissions.add(delayed.read(record, index)));
       } else {
         part.records().forEach(record -> submissions.add(reader.read(record, index)));

@@ -6,6 +6,8 @@ import io.escapement.ledger.admission.RecordEnvelope;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
@@ -20,8 +22,10 @@ final class DeadLetterHeaders {
 
   static final String WITHHELD = "escapement_withheld";
 
-  /** The time from which the original's delay has counted, in milliseconds since 1970. */
-  private static final String TIMESTAMP = "escapement_timestamp";
+  /** The original's id in the ledger: its partition, offset and timestamp. */
+  private static final String ORIGINAL = "escapement_original";
+
+  private static final Pattern ID = Pattern.compile("[0-9]{1,9}-[0-9]{1,18}-(-1|[0-9]{1,18})");
 
   private static final String REASON = "escapement_reason";
   private static final String OFFSET = "escapement_offset";
@@ -31,14 +35,16 @@ final class DeadLetterHeaders {
       List.of("escapement_topic", "escapement_partition");
 
   private static final List<String> ADDED =
-      List.of(REASON, OFFSET, TIMESTAMP, WITHHELD, "escapement_repeated");
+      List.of(REASON, OFFSET, ORIGINAL, WITHHELD, "escapement_repeated");
 
   private final Headers original;
   private final boolean withheld;
+  private final String id;
   private final Instant sent;
 
-  /** {@code timestamp} is that of the record itself. */
-  DeadLetterHeaders(Headers headers, Instant timestamp) {
+  /** {@code now} stands in for a missing timestamp. */
+  DeadLetterHeaders(ConsumerRecord<byte[], byte[]> record, Instant now) {
+    Headers headers = record.headers();
     boolean resent = headers.lastHeader(REASON) != null && headers.lastHeader(OFFSET) != null;
     List<Header> kept = new ArrayList<>(List.of(headers.toArray()));
     kept.removeIf(header -> ADDED.contains(header.key()));
@@ -50,13 +56,21 @@ final class DeadLetterHeaders {
     }
     this.original = new RecordHeaders(kept);
     this.withheld = headers.lastHeader(WITHHELD) != null;
-    Instant first = time(headers.lastHeader(TIMESTAMP));
-    this.sent = first == null ? timestamp : first;
+    Header first = headers.lastHeader(ORIGINAL);
+    Matcher named =
+        ID.matcher(first == null || first.value() == null ? "" : new String(first.value(), UTF_8));
+    // With the timestamp, because offsets repeat when the topic is created again.
+    this.id =
+        named.matches()
+            ? named.group()
+            : record.partition() + "-" + record.offset() + "-" + record.timestamp();
+    long millis = named.matches() ? Long.parseLong(named.group(1)) : record.timestamp();
+    this.sent = millis < 0 ? now : Instant.ofEpochMilli(millis);
   }
 
-  private static @Nullable Instant time(@Nullable Header header) {
-    String text = header == null || header.value() == null ? "" : new String(header.value(), UTF_8);
-    return text.matches("[0-9]{1,14}") ? Instant.ofEpochMilli(Long.parseLong(text)) : null;
+  /** The original's, so that a dead letter that is sent twice arrives once. */
+  String id() {
+    return id;
   }
 
   /** The headers as the producer has written them. */
@@ -79,8 +93,7 @@ final class DeadLetterHeaders {
   RecordEnvelope envelope(byte @Nullable [] key, boolean withoutValue) {
     List<RecordEnvelope.Header> all = new ArrayList<>();
     original.forEach(header -> all.add(new RecordEnvelope.Header(header.key(), header.value())));
-    all.add(
-        new RecordEnvelope.Header(TIMESTAMP, Long.toString(sent.toEpochMilli()).getBytes(UTF_8)));
+    all.add(new RecordEnvelope.Header(ORIGINAL, id.getBytes(UTF_8)));
     if (withoutValue) {
       all.add(new RecordEnvelope.Header(WITHHELD, "true".getBytes(UTF_8)));
     }

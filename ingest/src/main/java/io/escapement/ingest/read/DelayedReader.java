@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  * on the topic "later", and its key on the topic "delayed". Never throws.
  */
 public final class DelayedReader {
-  /** Larger values are dropped while they are read. Those up to this size can be dead letters. */
-  static final int MAX_KEPT_BYTES = 1 << 20;
+  private static final int MAX_KEPT_BYTES = 1 << 20;
 
   private static final String HASHED = "sha256:";
 
@@ -45,16 +44,22 @@ public final class DelayedReader {
     this.clock = clock;
   }
 
+  /**
+   * The size up to which values are read. The ledger refuses those above its own limit, which may
+   * just have been raised, and keeps them in their dead letters.
+   */
+  public static int keptBytes(int maxPayloadBytes) {
+    return Math.max(MAX_KEPT_BYTES, maxPayloadBytes);
+  }
+
   /** {@code partition} is the index of the partition's position in the batch. */
   public Submission read(ConsumerRecord<byte[], byte[]> record, int partition) {
     Instant now = clock.instant();
-    Instant stamped = record.timestamp() < 0 ? now : Instant.ofEpochMilli(record.timestamp());
-    DeadLetterHeaders letter = new DeadLetterHeaders(record.headers(), stamped);
+    DeadLetterHeaders letter = new DeadLetterHeaders(record, now);
+    Instant sent = letter.sent();
     // A forwarded record can have any timestamp, and the ledger refuses distant ones.
     Instant issued =
-        stamped.isAfter(now.plus(NEWEST))
-            ? now
-            : Collections.max(List.of(stamped, now.minus(OLDEST)));
+        sent.isAfter(now.plus(NEWEST)) ? now : Collections.max(List.of(sent, now.minus(OLDEST)));
     Decision decision = Decision.OVERSIZE;
     String reason;
     // The consumer replaces what is too large with null, which has a meaning of its own.
@@ -100,7 +105,7 @@ public final class DelayedReader {
         partition,
         record.offset(),
         "/" + record.topic(),
-        id(record),
+        letter.id(),
         headers.tenant(),
         headers.channel(),
         meaning.subject(),
@@ -151,11 +156,6 @@ public final class DelayedReader {
     return new Meaning(subject, null);
   }
 
-  /** With the timestamp, because offsets repeat when the topic is created again. */
-  private static String id(ConsumerRecord<?, ?> record) {
-    return record.partition() + "-" + record.offset() + "-" + record.timestamp();
-  }
-
   /** Bytes as a part of a subject. Different bytes give different texts. */
   private static String text(byte[] bytes, int maxBytes) {
     String text = WireText.decode(bytes);
@@ -197,7 +197,7 @@ public final class DelayedReader {
         decision,
         reason,
         "/" + record.topic(),
-        id(record),
+        letter.id(),
         null,
         RecordJson.DEFAULT_CHANNEL,
         incomplete ? null : record.value(),

@@ -49,9 +49,9 @@ public final class PollBudget implements Deserializer<byte[]> {
       byte @Nullable [] content = header.value();
       used += header.key().length() + (content == null ? 0 : content.length);
     }
-    // An oversized delayed record becomes a dead letter.
-    int kept = topics.hasDelayedRecords(topic) ? DelayedReader.MAX_KEPT_BYTES : 0;
-    return take(value, Math.max(kept, maxValueBytes));
+    return take(
+        value,
+        topics.hasDelayedRecords(topic) ? DelayedReader.keptBytes(maxValueBytes) : maxValueBytes);
   }
 
   /** Reads a key. One that would not fit into a dead letter is dropped. */

@@ -209,9 +209,10 @@ final class SchedulingHeaders {
         && Duration.class.getName().equals(springTypes.get(DELAY))) {
       millis = millis.movePointRight(3);
     }
-    if (millis == null
-        || millis.abs().compareTo(BigDecimal.valueOf(Limits.FURTHEST_DUE.toMillis())) > 0) {
+    if (millis == null) {
       throw new InvalidAttribute(DELAY, WireText.quote(text) + " is not a delay in milliseconds");
+    } else if (millis.abs().compareTo(BigDecimal.valueOf(Limits.FURTHEST_DUE.toMillis())) > 0) {
+      throw new InvalidAttribute(DELAY, WireText.quote(text) + " is more than a hundred years");
     }
     long delay = HeaderTimes.roundUp(millis);
     // Negative if seconds were subtracted from milliseconds, or the other way round.

@@ -202,6 +202,8 @@ class LaterReaderTest {
     Submission.Request twice = (Submission.Request) read(topic, NOW, "v", 1, deadLetter(once));
 
     assertThat(json(twice)).isEqualTo(json(original));
+    assertThat(twice.id()).isEqualTo(original.id());
+    assertThat(twice.issuedAt()).isEqualTo(original.issuedAt());
     assertThat(twice.dueAt())
         .isEqualTo(original.dueAt())
         .isBefore(NOW.minus(Duration.ofSeconds(59)));

@@ -47,10 +47,10 @@ public final class CatchUpCalls {
   /**
    * A topic of delayed records.
    *
-   * @param checkAt when the ledger needs to know how far it is read; null if it does not
+   * @param checkAt when the ledger needs to know how far it is read
    * @param clock the database's time
    */
-  public record RecordSource(String topic, @Nullable Instant checkAt, Instant clock) {}
+  public record RecordSource(String topic, Instant checkAt, Instant clock) {}
 
   private final Sql sql;
 
@@ -109,7 +109,7 @@ public final class CatchUpCalls {
     if (!withIds.isEmpty()) {
       sql.one(
           String.class,
-          "select escapement.internal_read_records_ahead(?, ?, ?, ?, ?, ?, ?, ?, ?)::text",
+          "select escapement.internal_read_records_ahead(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)::text",
           range.partition().topicId(),
           range.partition().partition(),
           Sql.array("int8", withIds.stream().map(Submission.Request::offset).toList()),
@@ -119,13 +119,17 @@ public final class CatchUpCalls {
           Sql.array("text", withIds.stream().map(Submission.Request::kind).toList()),
           Sql.array("text", withIds.stream().map(Submission.Request::subject).toList()),
           Sql.array(
-              "int8", withIds.stream().map(one -> IngestLedger.micros(one.issuedAt())).toList()));
+              "int8", withIds.stream().map(one -> IngestLedger.micros(one.issuedAt())).toList()),
+          Sql.array("bool", withIds.stream().map(one -> one.value().length == 0).toList()));
     }
     readAhead(range, null, List.of());
   }
 
-  public List<RecordSource> recordSources() {
-    return sql.list(RecordSource.class, "select * from escapement.internal_record_sources()");
+  public List<RecordSource> recordSources(List<String> topics) {
+    return sql.list(
+        RecordSource.class,
+        "select * from escapement.internal_record_sources(?)",
+        Sql.array("text", topics));
   }
 
   /**

@@ -30,13 +30,14 @@ public final class RecordCalls {
   }
 
   /** Claims defer the topic's records from now on. {@code problem} has the cause and the fix. */
-  public void refuseTopic(String channel, String topic, String problem) {
+  public void refuseTopic(String channel, String topic, String problem, String process) {
     sql.one(
         String.class,
-        "select escapement.internal_refuse_topic(?, ?, ?)::text",
+        "select escapement.internal_refuse_topic(?, ?, ?, ?)::text",
         channel,
         topic,
-        Texts.storable(problem, Limits.DETAIL_BYTES));
+        Texts.storable(problem, Limits.DETAIL_BYTES),
+        process);
   }
 
   /** Those first that are to be probed next. */
@@ -48,8 +49,13 @@ public final class RecordCalls {
   }
 
   /** Releases the next records of a topic that seems to work. */
-  public void resumeTopic(String channel, String topic) {
-    sql.one(String.class, "select escapement.internal_resume_topic(?, ?)::text", channel, topic);
+  public void resumeTopic(String channel, String topic, String process) {
+    sql.one(
+        String.class,
+        "select escapement.internal_resume_topic(?, ?, ?)::text",
+        channel,
+        topic,
+        process);
   }
 
   /** Makes the postponed records of some keys due, if they are next in their key's order. */

@@ -6,10 +6,11 @@ import org.jspecify.annotations.Nullable;
  * Which tasks to list. Null matches any value.
  *
  * @param idPrefix the beginning of the request's id
- * @param key the subject of a request whose kind has a key mode, or a record's target key or id.
- *     With a topic, only the target key
+ * @param key the subject of a request whose kind has a key mode; with a topic, a record's target
+ *     key
  * @param failure the id of a row of {@code failures()}; one of the task's attempts failed that way
  * @param topic the target topic of records, or a prefix followed by {@code *}
+ * @param targetKeys whether a key without a topic also matches the target keys and ids of records
  */
 public record TaskFilter(
     TaskSet state,
@@ -20,13 +21,34 @@ public record TaskFilter(
     @Nullable String key,
     @Nullable String channel,
     @Nullable String failure,
-    @Nullable String topic) {
+    @Nullable String topic,
+    boolean targetKeys) {
+
+  public TaskFilter(
+      TaskSet state,
+      @Nullable String kind,
+      @Nullable String tenant,
+      @Nullable String source,
+      @Nullable String idPrefix,
+      @Nullable String key,
+      @Nullable String channel,
+      @Nullable String failure,
+      @Nullable String topic) {
+    this(state, kind, tenant, source, idPrefix, key, channel, failure, topic, false);
+  }
+
+  /** For lists. A change must name the topic, because a key may mean something else in each. */
+  public TaskFilter withTargetKeys() {
+    return new TaskFilter(
+        state, kind, tenant, source, idPrefix, key, channel, failure, topic, true);
+  }
 
   public static TaskFilter of(TaskSet state) {
     return new TaskFilter(state, null, null, null, null, null, null, null, null);
   }
 
   public TaskFilter in(TaskSet other) {
-    return new TaskFilter(other, kind, tenant, source, idPrefix, key, channel, failure, topic);
+    return new TaskFilter(
+        other, kind, tenant, source, idPrefix, key, channel, failure, topic, targetKeys);
   }
 }

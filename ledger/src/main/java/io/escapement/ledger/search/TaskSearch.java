@@ -104,7 +104,8 @@ public final class TaskSearch {
             """
             select tasks, next_page from escapement.find_tasks(p_state => ?, p_kind => ?,
               p_tenant => ?, p_source => ?, p_id_prefix => ?, p_key => ?, p_channel => ?,
-              p_failure => ?, p_after => ?, p_limit => ?, p_topic => ?)""",
+              p_failure => ?, p_after => ?, p_limit => ?, p_topic => ?,
+              p_target_keys => ?)""",
             filter.state().word(),
             filter.kind(),
             filter.tenant(),
@@ -115,7 +116,8 @@ public final class TaskSearch {
             filter.failure(),
             after,
             limit,
-            filter.topic())
+            filter.topic(),
+            filter.targetKeys())
         .get(0);
   }
 }

@@ -1,6 +1,12 @@
--- The target topic of a record. It is null in those that earlier releases have admitted.
-alter table escapement.task add column record_topic text;
-alter type escapement.verdict add attribute record_topic text;
+alter table escapement.task
+  -- The target topic of a record. It is null in those that earlier releases have admitted.
+  add column record_topic text,
+  -- When a claim has first put the record off, to wait for ingest or for its topic.
+  add column record_waits_since timestamptz;
+
+alter type escapement.verdict add attribute record_topic text,
+  -- Whether a record loses against a later one of its batch, if that is accepted first.
+  add attribute yields boolean;
 
 -- See records/R__record_sources.sql.
 create table escapement.record_source (
@@ -28,8 +34,10 @@ create table escapement.latest_record (
   issued    bigint not null,
   -- The task that it has cancelled before its turn, while its partition was held.
   replaced  bigint,
+  -- A replacement that was read ahead. It may yet be refused, so its predecessor only waits.
+  pending   boolean not null default false,
   seen_at   timestamptz not null default clock_timestamp(),
-  primary key (key_hash, topic_id, partition)
+  primary key (key_hash, topic_id, partition, pending)
 ) with (autovacuum_vacuum_cost_delay = 0, autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000);
 create index latest_record_age on escapement.latest_record (source, seen_at);
 comment on table escapement.latest_record is
@@ -43,11 +51,14 @@ create table escapement.refused_topic (
   topic      text not null,
   problem    text not null,
   refused_at timestamptz not null,
+  -- When it is probed again at the earliest, and when it last was.
   probe_at   timestamptz not null,
-  -- Since when it seems to take records again.
+  probed_at  timestamptz not null default now(),
+  -- Since when it seems to take records again, and how often that has turned out wrong.
   opened_at  timestamptz,
-  -- How often that has turned out wrong.
-  relapses   int not null default 0
+  relapses   int not null default 0,
+  -- The process whose probe has last succeeded.
+  works_for  text
 );
 comment on table escapement.refused_topic is 'The target topics that Kafka does not let a channel write.';
 

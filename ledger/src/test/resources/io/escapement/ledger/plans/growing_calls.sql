@@ -199,14 +199,14 @@ select count(*) from worker_fetch('v', 'default', 3)
 
 -- Records
 select admit('{own.later}', '{00000000-0000-0000-0000-00000000000a}', '{0}', '{null}', '{2}', '{null}', '{1,1}', '{0,1}', null, null, '{/own.later,/own.later}', '{0-0,0-1}', '{acme,acme}', '{kafka,kafka}', '{id,id}', array_fill(to_micros(now()) - 9, '{2}'), array_fill(to_micros(now()) - 5, '{2}'), null, null, array_fill('application/vnd.escapement.delayed+json'::text, '{2}'), array_fill('{"topic": "topic"}'::bytea, '{2}'), null) -- ingest_position_pkey record_source_pkey record_source
-select internal_record_sources() -- record_source_pkey record_source
+select internal_record_sources('{own.later}') -- record_source_pkey record_source
 select claim_tasks('v', array(select first_task from intent where (namespace, event_id) = ('/own.later', '0-1'))) -- record_source_pkey record_source
-select internal_read_records_ahead('00000000-0000-0000-0000-00000000000a', 0, '{2}', '{/own.later}', '{0-2}', '{acme}', '{kafka}', '{id}', '{0}') -- record_source_pkey record_source
+select internal_read_records_ahead('00000000-0000-0000-0000-00000000000a', 0, '{2}', '{/own.later}', '{0-2}', '{acme}', '{kafka}', '{id}', '{0}', '{true}') -- record_source_pkey record_source
 select internal_records_read('own.later', '00000000-0000-0000-0000-00000000000a', '{0}', '{2}', clock_timestamp()) -- record_source_pkey record_source task_cancellable_record
-select internal_refuse_topic('kafka', 'topic', 'missing')
+select internal_refuse_topic('kafka', 'topic', 'missing', 'p')
 select claim_tasks('v', tasks('record', 'record2')) -- refused_topic refused_topic_pkey
 update refused_topic set probe_at = now() -- refused_topic refused_topic_pkey
-select internal_refused_topics('{kafka}'), internal_resume_topic('kafka', 'topic') -- refused_topic refused_topic_pkey
+select internal_refused_topics('{kafka}'), internal_resume_topic('kafka', 'topic', 'p') -- refused_topic refused_topic_pkey
 
 -- Schedules
 select run_schedule('/s', 'idle'), run_schedule('/s', 'hourly')

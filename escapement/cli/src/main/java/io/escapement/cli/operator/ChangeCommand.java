@@ -245,10 +245,13 @@ public abstract class ChangeCommand extends OperatorCommand {
       found =
           new FoundTasks(first, first.size() < OperatorLedger.MAX_BATCH ? null : page.next(), true);
     }
-    found = withoutTargetKeys(found, filter);
     List<TaskSummary> applicable = found.tasks().stream().filter(change::appliesTo).toList();
     if (found.tasks().isEmpty()) {
-      print(noneFound(filter.state()));
+      print(
+          noneFound(filter)
+              + (filter.key() != null && filter.topic() == null
+                  ? "; for the target key of records, add --topic"
+                  : ""));
     } else if (!confirmed && !applicable.isEmpty()) {
       preview(found, applicable);
       throw new CommandFailure(
@@ -270,26 +273,6 @@ public abstract class ChangeCommand extends OperatorCommand {
     }
   }
 
-  /** The same key may mean something else in a topic, so such records must be asked for. */
-  private FoundTasks withoutTargetKeys(FoundTasks found, TaskFilter filter) {
-    String key = filter.key();
-    if (key == null || filter.topic() != null) {
-      return found;
-    }
-    List<TaskSummary> kept =
-        found.tasks().stream().filter(task -> !isOfTargetKey(task, key)).toList();
-    if (kept.size() < found.tasks().size()) {
-      print(
-          count(found.tasks().size() - kept.size(), "record")
-              + " with this target key: left out; to select them, add --topic");
-    }
-    return new FoundTasks(kept, found.next(), found.moreMatch());
-  }
-
-  private static boolean isOfTargetKey(TaskSummary task, String key) {
-    return task.topic() != null && !key.equals(task.key());
-  }
-
   private void cancelUndecided(OperatorLedger ledger, TaskFilter filter) {
     long requests =
         confirmed ? ledger.cancelUndecided(filter, attribution()) : ledger.countUndecided(filter);
@@ -301,9 +284,11 @@ public abstract class ChangeCommand extends OperatorCommand {
     }
   }
 
-  private String noneFound(TaskSet state) {
+  private String noneFound(TaskFilter filter) {
+    TaskSet state = filter.state();
     return "no %stasks found".formatted(state == TaskSet.ALL ? "" : state.word() + " ")
-        + (change == TaskChange.RETRY && !search.hasState()
+        + ((change == TaskChange.RETRY || (change == TaskChange.CANCEL && filter.topic() != null))
+                && !search.hasState()
             ? "; --state failed selects failed ones"
             : "");
   }

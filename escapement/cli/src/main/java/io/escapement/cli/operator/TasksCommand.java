@@ -50,7 +50,8 @@ public final class TasksCommand extends ConfiguredCommand {
     FoundTasks found;
     try (ReadLedger ledger = new ReadLedger(config().ledger())) {
       found =
-          FoundTasks.search(ledger.tasks(), filter, search.after(), limit, FoundTasks.MAX_PAGES);
+          FoundTasks.search(
+              ledger.tasks(), filter.withTargetKeys(), search.after(), limit, FoundTasks.MAX_PAGES);
     } catch (LedgerException e) {
       throw InvalidArgument.explain(e);
     }

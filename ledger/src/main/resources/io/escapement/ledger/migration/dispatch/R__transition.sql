@@ -45,7 +45,9 @@ begin
       left join lateral (select * from effect where task_id = case when c_observes then u.task end offset 0) e on true
   ),
   ruled as (
-    select t.row_id, t.id, t.intent_id, t.tenant, t.kind, t.channel, t.queue, t.slot, t.bytes, t.due_at,
+    select t.row_id, t.id, t.intent_id, t.tenant, t.kind, t.channel, t.queue, t.slot, t.bytes,
+           -- The time for which claims have put a record off counts as lateness.
+           case when t.attempt = 1 and t.record_waits_since >= t.record_due then t.record_waits_since else t.due_at end as due_at,
            t.cancel_requested, t.lease_owner, t.claimed_at, t.action, t.attempt,
            case when t.state = 'CLAIMED' or s.seen is null then t.attempt else t.attempt + 1 end as number,
            s.seen, cut(s.detail, 8192) as detail, s.effect, cut(s.message_id, 1024) as message_id,
@@ -158,7 +160,7 @@ begin
     raise exception 'escapement: no rule for some of the observations % of the tasks %',
       coalesce(p_action, p_seen::text), p_tasks using errcode = 'ES001';
   end if;
-  if p_seen && '{REJECTED, REFUSED, QUERY_NOT_FOUND}' then
+  if p_seen && '{REJECTED, REFUSED, QUERY_NOT_FOUND, TTL_EXPIRED}' then
     perform note_failed_records(p_tasks);
   end if;
   if exists (select from dispatch_limit where scope = 'tenant') then

@@ -3,9 +3,10 @@
 -- than its predecessor, the request is cancelled. Otherwise the predecessor is cancelled, if it can
 -- still be replaced. The type "rival" describes a predecessor.
 --
--- A record for Kafka always replaces its predecessor, because its time is only a producer's
--- timestamp. The predecessor can be replaced until it is published. While it is being sent or is in
--- doubt, it counts as locked. If it fails, it remembers the replacement as a cancellation.
+-- A record for Kafka replaces its predecessor whatever its time, which is only a producer's timestamp;
+-- cancel_overtaken() has the exceptions. The predecessor can be replaced until it is published. While
+-- it is being sent or is in doubt, it counts as locked. If it fails, it remembers the replacement as a
+-- cancellation.
 
 -- Locks a task in order to replace it. Returns false if another transaction is changing it, and null
 -- if it can't be replaced.
@@ -88,7 +89,7 @@ begin
       v_predecessor.waits_since := null;
     end if;
     v_loses := v_predecessor.intent <> v.intent
-      and (v_predecessor.issued > r.issued and v.record_due is null
+      and (v_predecessor.issued > r.issued and (v.record_due is null or v.yields is true and v_predecessor.task is null)
            or r.retry_of is not null and v_predecessor.issued is not null);
     if v_loses and r.committed and r.retry_of is null and v_predecessor.waits_since is null then
       -- The predecessor may have started before this commit. A request with the same data can't be

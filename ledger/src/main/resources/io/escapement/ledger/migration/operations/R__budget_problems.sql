@@ -47,8 +47,8 @@ as $$
            case when tenant is null then 'set_limits(' else format('set_tenant(%L, ', tenant) end,
            concat_ws(', ',
              case when used_tasks >= 0.8 * max_tasks
-               then concat(case when tenant is null then 'p_max_tasks => ' end, 2 * max_tasks) end,
-             case when used_bytes >= 0.8 * max_bytes then 'p_max_bytes => ' || 2 * max_bytes end))
+               then concat(case when tenant is null then 'p_max_tasks => ' end, 2 * greatest(max_tasks, used_tasks)) end,
+             case when used_bytes >= 0.8 * max_bytes then 'p_max_bytes => ' || 2 * greatest(max_bytes, used_bytes) end))
   from (
     select *, used_tasks >= 0.95 * max_tasks or used_bytes >= 0.95 * max_bytes as is_full,
            row_number() over (order by tenant is not null, share desc, tenant) as nth,

@@ -12,26 +12,30 @@ language sql stable set search_path = escapement, pg_temp set enable_sort = off 
   union all
   (select 'NOT_PUBLISHED', f.topic, f.since,
           format('%s; failed records: %s, the latest is task %s', (
-            select coalesce(split_part(detail, '; to fix it: ', 1), 'can''t publish to ' || f.topic) from attempt
+            select coalesce(split_part(detail, '; to fix it: ', 1), format('can''t publish to %s: %s', f.topic, outcome))
+            from attempt
             where task_id = f.task order by number desc limit 1), f.records, f.task),
           format('retry or cancel them; to list them: escapement tasks --state failed --topic=%s', f.topic)
    from (select topic, count(*) as records, min(failed_at) as since, max(task_id) as task
          from failed_record group by topic) f
    order by f.records desc limit 20)
   union all
-  select 'RECORDS_WAITING', substr(s.source, 2), t.record_due,
-         format('records with an id are due, and wait for at most %s minutes until ingest has read %s%s,'
-             ' which may hold their cancellations', extract(minute from longest_read_wait()),
-           'partition ' || s.behind || ' of ', substr(s.source, 2)),
-         'end any open transaction of a producer there, or see what ingest reports: escapement doctor'
-  from record_source s cross join lateral (
+  select 'RECORDS_WAITING', substr(s.source, 2), coalesce(t.record_due, nullif(s.read_until, 'epoch')),
+         concat('ingest has not read ', 'partition ' || s.behind || ' of ', substr(s.source, 2), ' to its end',
+           case when t.record_due is not null then format(
+             '; due records with an id wait for their cancellations, for at most %s minutes',
+             extract(minute from longest_read_wait())) end),
+         concat('if ingest runs and is not behind, end the open transaction there; to find it: kafka-transactions.sh',
+           ' --bootstrap-server BROKER describe-producers --topic ', substr(s.source, 2), ' --partition ', coalesce(s.behind::text, 'N'))
+  from record_source s left join lateral (
     select record_due from (
       select t, record_due from task t
       where key_hash is not null and state = 'SCHEDULED' and record_due > s.read_until
         and record_due < now() - interval '5 seconds'
       order by record_due desc limit 1000) w
     where (select namespace from intent where id = (w.t).intent_id) = s.source and unread_partition(w.t) is not null
-    order by record_due limit 1) t
+    order by record_due limit 1) t on true
+  where t.record_due is not null or s.behind is not null and s.read_until < now() - interval '30 seconds'
   union all
   select 'RECORD_REPLACED', substr(source, 2), retargeted_at, retargeted,
          format('if that is not meant, send the records to %s, where a key replaces nothing',

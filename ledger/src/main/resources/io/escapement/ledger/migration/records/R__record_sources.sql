@@ -8,16 +8,25 @@ create or replace function escapement.longest_read_wait() returns interval
 language sql immutable parallel safe
 return interval '5 minutes';
 
+-- Since when a record has waited for ingest. That begins with its first claim, and not at its due time,
+-- because after an outage ingest needs its time too.
+create or replace function escapement.read_wait_start(t escapement.task) returns timestamptz
+language sql stable parallel safe
+return case when t.record_waits_since >= t.record_due then t.record_waits_since else now() end;
+
 -- The partition that a due record waits for, or -1 if none is known; null if it does not wait. A
 -- record without a delay can't be cancelled before its due time.
 create or replace function escapement.unread_partition(t escapement.task) returns int
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return (select coalesce(s.behind, -1)
-          from (select namespace, issued_at, accepted_at from intent where id = t.intent_id offset 0) i
+  return (select coalesce(case when s.read_until < t.record_due then coalesce(s.behind, -1) end, (
+            select l.partition from latest_record l
+            where l.key_hash = t.key_hash and l.pending and l."offset" >= (
+              select position from ingest_position p where (p.topic_id, p.partition) = (l.topic_id, l.partition))
+            limit 1))
+          from (select namespace, issued_at from intent where id = t.intent_id offset 0) i
             join record_source s on s.source = i.namespace
-          where s.read_until < t.record_due and t.record_due > i.issued_at
-            and greatest(t.record_due, i.accepted_at) > now() - longest_read_wait());
+          where t.record_due > i.issued_at and read_wait_start(t) > now() - longest_read_wait());
 end $$;
 
 -- The known record that was sent after one with the same id. Within a partition the offsets decide,
@@ -27,14 +36,32 @@ create or replace function escapement.later_record(p_key uuid, p_topic_id uuid, 
 language sql stable
 begin atomic
   select * from escapement.latest_record l
-  where l.key_hash = p_key
+  where l.key_hash = p_key and not l.pending
     and case when (l.topic_id, l.partition) = (p_topic_id, p_partition) then l."offset" > p_offset
              else l.issued > p_issued end
   limit 1;
 end;
 
+-- Whether a record is a dead letter that was sent again. It has the id and the time of its original.
+create or replace function escapement.is_resent(p_event_id text, p_partition int, p_offset bigint) returns boolean
+language sql stable parallel safe
+return not starts_with(p_event_id || '-', concat(p_partition, '-', p_offset, '-'));
+
+-- The identity of a stored record or cancellation of a key that was sent after p_issued; null if none is known.
+create or replace function escapement.stored_after(p_key uuid, p_kind text, p_issued bigint) returns text
+language plpgsql stable set search_path = escapement, pg_temp set enable_bitmapscan = off set jit = off as $$
+begin
+  return (select i.namespace || '|' || i.event_id
+          from ((select (t).intent_id from key_predecessors(p_key, p_kind) limit 1)
+                union all
+                select (select intent_id from task where id = h.task_id) from head_of(p_key) h) k(id),
+            lateral (select * from intent where id = k.id offset 0) i
+          where i.issued_at > from_micros(p_issued) limit 1);
+end $$;
+
 -- Cancels the undecided records that a later one has overtaken. They lose their key, so that they
--- replace nothing. It locks the budgets, so that concurrent admissions see each other's records.
+-- replace nothing. A later replacement in this batch may yet be refused, so the record only yields to
+-- it. It locks the budgets, so that concurrent admissions see each other's records.
 create or replace function escapement.cancel_overtaken(p_partitions escapement.batch_partition[],
   inout requests escapement.request[], inout verdicts escapement.verdict[])
 language plpgsql set search_path = escapement, pg_temp as $$
@@ -46,33 +73,41 @@ begin
   perform lock_budgets();
   for f in
     with batch as materialized (
-      select u.ord, u.key_hash, u.partition_index, u.record_offset, u.issued, u.source, u.event_id
+      select u.ord, u.key_hash, u.kind, u.partition_index, u.record_offset, u.issued, u.source, u.event_id,
+             u.cancelled, is_resent(u.event_id, p_partitions[u.partition_index].partition, u.record_offset) as resent
       from unnest(requests, verdicts) u
       where u.decision is null and u.obstacle is null and u.key_hash is not null and is_delayed(u.content_type)
         and p_partitions[u.partition_index].topic_id is not null
+    ),
+    compared as (
+      select *, first_value(issued) over w > issued and (resent or first_value(partition_index) over w <> partition_index)
+                  as yields,
+             first_value(case when cancelled then source || '|' || event_id end) over w as last_cancellation
+      from batch window w as (partition by key_hash order by issued desc, ord desc)
     )
-    select b.ord, coalesce(l.source || '|' || l.event_id, case
-             when b.last_issued > b.issued and b.last_partition <> b.partition_index then b.last_id end) as later
-    from (select *, first_value(issued) over w as last_issued, first_value(partition_index) over w as last_partition,
-                 first_value(source || '|' || event_id) over w as last_id
-          from batch window w as (partition by key_hash order by issued desc, ord desc)) b
+    select b.ord, b.yields, coalesce(l.source || '|' || l.event_id, case when b.yields then b.last_cancellation end,
+             case when b.resent then stored_after(b.key_hash, b.kind, b.issued) end) as later
+    from compared b
       left join lateral later_record(b.key_hash, p_partitions[b.partition_index].topic_id,
         p_partitions[b.partition_index].partition, b.record_offset, b.issued) l on true
   loop
-    continue when f.later is null;
+    continue when f.later is null and not f.yields;
     r := requests[f.ord];
     v := verdicts[f.ord];
-    r.cancelled := true;
-    r.cancel_reason := 'replaced by ' || f.later;
-    v.reason := 'already ' || r.cancel_reason;
-    v.key_hash := null;
-    requests[f.ord] := r;
+    v.yields := f.yields;
+    if f.later is not null then
+      r.cancelled := true;
+      r.cancel_reason := 'replaced by ' || f.later;
+      v.reason := 'already ' || r.cancel_reason;
+      v.key_hash := null;
+      requests[f.ord] := r;
+    end if;
     verdicts[f.ord] := v;
   end loop;
 end $$;
 
 -- What the receipt of an accepted record with an id says about the id's earlier record. The
--- replacements of the batch are written. p_ahead is the task that it has cancelled before its turn.
+-- replacements of the batch are written. p_ahead is a task that it has cancelled outside its turn.
 create or replace function escapement.replacement_text(v escapement.verdict, p_cancels boolean, p_ahead bigint)
 returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -83,6 +118,8 @@ declare
 begin
   if c_intent is null and p_ahead is null then
     return 'nothing was ' || c_verb;
+  elsif v.yields and v.survivors[1].intent = v.rivals[1].intent then
+    return 'already ' || replaced_by(c_intent);
   end if;
   select x.id, state_of(x) as state, v.rivals[1].intent is not null or p_ahead is not null as replaced into t from task x
   where x.id = case when v.rivals[1].intent is null and p_ahead is not null then p_ahead
@@ -101,6 +138,8 @@ create or replace function escapement.note_delayed_records(p_partitions escapeme
 language plpgsql set search_path = escapement, pg_temp as $$
 declare
   v_with_ids int[];
+  v_overtaken bigint[];
+  v_overtakers text[];
   v_earlier_topic text;
   v_retargeted text;
   v_source text;
@@ -108,6 +147,9 @@ declare
   r request;
   v verdict;
 begin
+  select array_agg(intent), array_agg(reason) into v_overtaken, v_overtakers from unnest(p_verdicts) with ordinality
+  where decision = 'accepted' and yields and reason is not null and p_requests[ordinality].value <> '';
+
   foreach r in array p_requests loop
     p := p_partitions[r.partition_index];
     continue when (is_delayed(r.content_type) and p.topic_id is not null) is not true;
@@ -116,12 +158,16 @@ begin
       v.reason := coalesce(v.reason, case v.decision
         when 'tenant_full' then format('tenant: the budget of %s is full; raise it with set_tenant()', r.tenant)
         else 'the ledger has no room for it; raise its budget with set_limits()' end);
+    elsif v.decision = 'oversize' then
+      v.reason := format('record as JSON: %s bytes, the limit is %s bytes; raise it with set_limits()',
+        octet_length(r.value), (select max_payload_bytes from ledger));
     elsif v.decision = 'accepted' and v.key_hash is not null then
       v_with_ids := v_with_ids || r.ord;
-      v.reason := replacement_text(v, r.value = '', (
-        select replaced from latest_record
-        where (key_hash, topic_id, partition, "offset") = (v.key_hash, p.topic_id, p.partition, r.record_offset)));
-      if v.rivals[1].intent is not null then
+      v.reason := replacement_text(v, r.value = '', coalesce(
+        v_overtaken[array_position(v_overtakers, 'already replaced by ' || r.source || '|' || r.event_id)],
+        (select replaced from latest_record
+         where (key_hash, topic_id, partition, pending, "offset") = (v.key_hash, p.topic_id, p.partition, false, r.record_offset))));
+      if v.rivals[1].intent <> v.survivors[1].intent then
         v_earlier_topic := (select record_topic_of(t) from task t
                             where id = (select first_task from intent where id = v.rivals[1].intent));
         if v_earlier_topic <> v.record_topic then
@@ -143,24 +189,25 @@ begin
            p_partitions[p_requests[n].partition_index].partition, p_requests[n].record_offset,
            p_requests[n].source, p_requests[n].event_id, p_requests[n].issued
     from unnest(v_with_ids) n order by 1, 2, 3, 4 desc
-    on conflict (key_hash, topic_id, partition) do update
+    on conflict (key_hash, topic_id, partition, pending) do update
     set "offset" = excluded."offset", event_id = excluded.event_id, issued = excluded.issued, replaced = null,
         seen_at = excluded.seen_at
     returning source
   )
   insert into record_source (source)
-  select distinct source from noted n where not exists (select from record_source s where s.source = n.source);
+  select distinct source from noted n where not exists (select from record_source s where s.source = n.source)
+  on conflict do nothing;
   if v_retargeted is not null then
     update record_source set retargeted = v_retargeted, retargeted_at = now() where source = v_source;
   end if;
   return p_verdicts;
 end $$;
 
--- Applies the cancellations and replacements that a held partition has behind its position. They cancel
--- the earlier record of their id now, which makes room, and are admitted in their turn.
+-- Notes the records with ids that a held partition has behind its position; they are admitted in their
+-- turn. A cancellation cancels the stored record of its id now, which makes room.
 create or replace function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition int,
   p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[],
-  p_issued bigint[]) returns void
+  p_issued bigint[], p_cancels boolean[]) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
   set enable_seqscan = off set enable_bitmapscan = off set jit = off
@@ -174,37 +221,36 @@ begin
   perform lock_budgets();
   for r in
     select u.*, key_of(k, u.tenant, u.subject) as key_hash
-    from unnest(p_offset, p_source, p_event_id, p_tenant, p_kind, p_subject, p_issued)
-        u("offset", source, event_id, tenant, kind, subject, issued)
+    from unnest(p_offset, p_source, p_event_id, p_tenant, p_kind, p_subject, p_issued, p_cancels)
+        u("offset", source, event_id, tenant, kind, subject, issued, cancels)
       join kind k on k.name = u.kind and k.topics is not null
     where u."offset" >= c_position order by u."offset"
   loop
-    continue when exists (select from later_record(r.key_hash, p_topic_id, p_partition, r."offset", r.issued));
-    v_earlier := find_predecessor(r.key_hash, r.kind);
+    continue when exists (select from later_record(r.key_hash, p_topic_id, p_partition, r."offset", r.issued))
+      or is_resent(r.event_id, p_partition, r."offset") and stored_after(r.key_hash, r.kind, r.issued) is not null;
+    v_earlier := case when r.cancels then find_predecessor(r.key_hash, r.kind) end;
     if v_earlier.bytes is not null then
       perform cancel_locked(array[v_earlier.task], array['replaced by ' || r.source || '|' || r.event_id], 'REPLACED');
     elsif v_earlier.waits_since is not null then
       insert into key_slip (key_hash, replaced) values (r.key_hash, v_earlier.task);
     end if;
-    insert into latest_record as l (key_hash, topic_id, partition, "offset", source, event_id, issued, replaced)
+    insert into latest_record as l (key_hash, topic_id, partition, "offset", source, event_id, issued, replaced, pending)
     values (r.key_hash, p_topic_id, p_partition, r."offset", r.source, r.event_id, r.issued,
-      case when v_earlier.waits_since is not null then v_earlier.task end)
-    on conflict (key_hash, topic_id, partition) do update
+      case when v_earlier.waits_since is not null then v_earlier.task end, not r.cancels)
+    on conflict (key_hash, topic_id, partition, pending) do update
     set "offset" = excluded."offset", event_id = excluded.event_id, issued = excluded.issued,
         replaced = coalesce(excluded.replaced, l.replaced), seen_at = excluded.seen_at;
-    insert into record_source (source)
-    select r.source where not exists (select from record_source where source = r.source);
   end loop;
 end $$;
 grant execute on function escapement.internal_read_records_ahead to escapement_ingest;
 
 -- For each topic of delayed records, when ingest should next find out how far it has read: at the due
--- time of a record with an id, or to forget the rows of latest_record. Null if there is no need.
+-- time of a record with an id, to forget the rows of latest_record, or else for problems().
 create or replace function escapement.record_source_checks()
 returns table (source text, check_at timestamptz)
 language sql stable
 begin atomic
-  select s.source, case when s.read_until is null then now() else least(
+  select s.source, case when s.read_until is null then now() else least(s.read_until + interval '10 seconds',
            (select t.record_due from escapement.task t
             where t.key_hash is not null and t.record_due > s.read_until and t.state = 'SCHEDULED'
             order by t.record_due limit 1),
@@ -213,14 +259,20 @@ begin atomic
   from escapement.record_source s;
 end;
 
--- record_source_checks() with the database's time. From the first call on, records wait for their topics.
-create or replace function escapement.internal_record_sources()
+-- record_source_checks() with the database's time. From the first call on, the records of p_topics wait
+-- for them, also those that an earlier release has stored.
+create or replace function escapement.internal_record_sources(p_topics text[])
 returns table (topic text, check_at timestamptz, clock timestamptz)
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
   set enable_sort = off set enable_bitmapscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 begin
+  insert into record_source (source)
+  select '/' || t from unnest(p_topics) t
+  where case when not exists (select from record_source where source = '/' || t)
+          then exists (select from ingest_position p where p.topic = t) end
+  on conflict do nothing;
   update record_source set read_until = 'epoch' where read_until is null;
   return query select substr(c.source, 2), c.check_at, clock_timestamp() from record_source_checks() c;
 end $$;

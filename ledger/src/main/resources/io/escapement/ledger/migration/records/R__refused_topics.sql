@@ -26,8 +26,7 @@ declare
 begin
   for r in
     with locked as materialized (
-      select t.id, t.intent_id, t.record_due,
-             greatest(t.record_due, (select accepted_at from intent where id = t.intent_id)) as waits_since, (
+      select t.id, t.intent_id, t.record_due, read_wait_start(t) as waits_since, (
                -- The lock keeps the row until its deferred records are committed.
                select f.id from refused_topic f
                where f.id = refused_topic_id(t.kind, record_topic_of(t)) and f.opened_at is null
@@ -43,7 +42,8 @@ begin
     )
     update task t
     set due_at = case when l.refused is null then greatest(clock_timestamp() + interval '25 milliseconds',
-      least(now() + (now() - l.waits_since) / 2, l.waits_since + longest_read_wait())) end
+      least(now() + (now() - l.waits_since) / 2, l.waits_since + longest_read_wait())) end,
+        record_waits_since = l.waits_since
     from locked l where t.id = any(p_tasks) and t.id = l.id
     returning t.id, t.state, t.tenant, t.kind, t.channel, t.slot, t.due_at,
       case when t.due_at is not null then hint_line(t.queue, t.id, t.tenant, t.slot, to_micros(t.due_at)) end as hint
@@ -58,18 +58,28 @@ begin
   end if;
 end $$;
 
--- Stores that a record or a probe has found a topic refused. p_problem is a line of PublishProblems. The
--- time until the next probe doubles whenever a topic that seemed to work refuses a record.
-create or replace function escapement.internal_refuse_topic(p_kind text, p_topic text, p_problem text) returns void
+-- Stores that a record or a probe of p_process has found a topic refused. p_problem is a line of
+-- PublishProblems. The time until the next probe doubles whenever a topic that seemed to work is refused
+-- again. Dispatchers can have different rights, so a topic stays open while it works for another process.
+create or replace function escapement.internal_refuse_topic(p_kind text, p_topic text, p_problem text, p_process text)
+returns void
 language plpgsql security definer set search_path = escapement, pg_temp as $$
+declare
+  f refused_topic;
 begin
   perform require_kind('claim', p_kind);
-  insert into refused_topic as f (id, kind, topic, problem, refused_at, probe_at)
+  insert into refused_topic (id, kind, topic, problem, refused_at, probe_at)
   values (refused_topic_id(p_kind, p_topic), p_kind, p_topic, cut(p_problem, 2048), now(), now() + interval '2 seconds')
-  on conflict (id) do update
-  set problem = excluded.problem, opened_at = null, relapses = f.relapses + (f.opened_at is not null)::int,
-      refused_at = case when f.opened_at is null then f.refused_at else now() end,
-      probe_at = now() + interval '2 seconds' * (1 << least(f.relapses + (f.opened_at is not null)::int, 7));
+  on conflict (id) do update set problem = excluded.problem, probed_at = now()
+  returning * into f;
+  if f.works_for <> p_process and f.probe_at > now() - interval '15 seconds' then
+    update refused_topic set refused_at = now() where id = f.id;
+  elsif f.opened_at is not null then
+    update refused_topic
+    set refused_at = now(), opened_at = null, works_for = null, relapses = relapses + 1,
+        probe_at = now() + interval '4 seconds' * (1 << least(relapses, 6))
+    where id = f.id;
+  end if;
 end $$;
 grant execute on function escapement.internal_refuse_topic to escapement_dispatcher;
 
@@ -83,7 +93,7 @@ declare
   c_kinds constant text[] := kinds_with_right('claim', p_kinds);
   c_idle constant uuid[] := array(
     select id from refused_topic f
-    where kind = any(c_kinds) and coalesce(opened_at, refused_at) < now() - interval '1 minute'
+    where kind = any(c_kinds) and greatest(opened_at, refused_at) < now() - interval '1 minute'
       and not exists (select from deferred where topic_id = f.id offset 0)
     for update skip locked);
 begin
@@ -91,12 +101,12 @@ begin
   delete from refused_topic f
   where id = any(c_idle) and not exists (select from deferred where topic_id = f.id offset 0);
   return query select kind, topic, greatest(to_micros(probe_at) - to_micros(clock_timestamp()), 0)
-    from refused_topic where kind = any(c_kinds) order by probe_at limit 100;
+    from refused_topic where kind = any(c_kinds) order by greatest(probe_at, now()), probed_at limit 100;
 end $$;
 grant execute on function escapement.internal_refused_topics to escapement_dispatcher;
 
 -- Stores that a probe has found nothing wrong with a topic, and releases its next records, in their order.
-create or replace function escapement.internal_resume_topic(p_kind text, p_topic text) returns void
+create or replace function escapement.internal_resume_topic(p_kind text, p_topic text, p_process text) returns void
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set enable_bitmapscan = off set jit = off
 as $$
@@ -130,7 +140,7 @@ begin
   insert into outbox (events) select string_agg(hint, chr(10)) from released having count(*) > 0;
 
   update refused_topic
-  set opened_at = coalesce(opened_at, now()),
+  set opened_at = coalesce(opened_at, now()), works_for = p_process, probed_at = now(),
       probe_at = now() + case when v_trial then interval '1 second' when cardinality(v_tasks) = c_most then '0'
                               else '5 seconds' end
   where id = c_id;

@@ -14,7 +14,7 @@ begin
   end if;
   v_topic := record_of(p_content_type, p_value) ->> 'topic';
   if v_topic is not null and not exists (select from unnest(c_topics) t where covers_kind(t, v_topic)) then
-    raise exception 'topic: % may not publish to %; an operator can allow it with: escapement setup --topic %',
+    raise exception 'topic: % may not publish to %; an operator can allow it with: escapement setup APPLICATION --topic %',
       session_user, v_topic, v_topic using errcode = '28000';
   end if;
 end $$;

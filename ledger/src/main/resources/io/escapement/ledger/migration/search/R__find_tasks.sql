@@ -47,7 +47,8 @@ end $$;
 
 -- The first p_limit of some entries of a section whose tasks match a filter.
 create or replace function escapement.matching_entries(p_entries escapement.list_entry[],
-  p_section text, f escapement.task_filter, p_topic text, p_limit int) returns escapement.list_entry[]
+  p_section text, f escapement.task_filter, p_topic text, p_target_keys boolean, p_limit int)
+returns escapement.list_entry[]
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_bitmapscan = off set jit = off
   -- a custom plan reads only what the filter needs
@@ -79,7 +80,7 @@ begin
                  -- The section "key" has them all, except the records whose subject belongs to their source.
                  then p_section in ('key', 'ended') or t.record_due is not null
                    and t.key_hash <> (select key_of(k, t.tenant, f.key) from kind k where name = t.kind)
-                 else t.record_due is not null and (is_record_for(t, null, f.key)
+                 else p_target_keys and t.record_due is not null and (is_record_for(t, null, f.key)
                    or i.subject = 'escapement-id:' || t.record_topic || '/' || f.key) end
         and (f.id_prefix is null or starts_with(i.event_id, f.id_prefix))
         and (f.source is null or i.namespace = f.source or starts_with(i.namespace, 'escapement:')
@@ -98,7 +99,7 @@ end $$;
 -- One page of the tasks that match all given filters; task_summaries describes them. p_state is a
 -- status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
 -- p_topic is the target topic of records, or a prefix followed by *. With it, p_key is their target key.
--- Without it, p_key is a request's subject, or a record's target key or escapement-id.
+-- Without it, p_key is a request's subject, and with p_target_keys also a record's target key or escapement-id.
 --
 -- A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 -- Unless next_page is null, pass it as p_after with the same filters to go on.
@@ -106,7 +107,8 @@ drop function if exists escapement.find_tasks(text, text, text, text, text, text
 create or replace function escapement.find_tasks(p_state text default 'all', p_kind text default null,
   p_tenant text default null, p_source text default null, p_id_prefix text default null,
   p_key text default null, p_channel text default null, p_failure text default null,
-  p_after text default null, p_limit int default 50, p_topic text default null)
+  p_after text default null, p_limit int default 50, p_topic text default null,
+  p_target_keys boolean default false)
 returns table (tasks bigint[], next_page text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
   set enable_mergejoin = off set jit = off
@@ -149,7 +151,7 @@ begin
         when 'record' then record_entries(f, p_topic, v_after, v_step)
         else merged_entries(v_section, case when p_topic is null and v_section in ('key', 'ended') then f else v_records end,
           v_after, v_step) end;
-      foreach v_entry in array matching_entries(v_entries, v_section, f, p_topic, p_limit + 1 - cardinality(tasks)) loop
+      foreach v_entry in array matching_entries(v_entries, v_section, f, p_topic, p_target_keys, p_limit + 1 - cardinality(tasks)) loop
         if cardinality(tasks) = p_limit then
           next_page := v_last_found;
           exit sections;

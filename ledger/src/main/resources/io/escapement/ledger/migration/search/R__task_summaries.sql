@@ -4,7 +4,9 @@ create or replace view escapement.task_summaries as
   select t.id as task, i.namespace, i.event_id, t.tenant, t.kind, t.channel, t.queue,
          case when t.key_hash is not null then i.subject end as key,
          escapement.internal_status(t) as status, t.attempt,
-         coalesce(t.claimed_at, t.due_at,
+         coalesce(t.claimed_at,
+           case when t.state = 'SCHEDULED' and t.attempt = 0 and t.record_waits_since >= t.record_due then t.record_due end,
+           t.due_at,
            case t.state
              when 'SCHEDULED' then coalesce(
                (select d.due_at from escapement.deferred d where d.task_id = t.id),
