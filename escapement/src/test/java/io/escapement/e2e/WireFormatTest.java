@@ -48,7 +48,8 @@ class WireFormatTest {
         all.add(name);
       }
     }
-    all.removeAll(Set.of(topics.budgets(), topics.relayPosition(), topics.published()));
+    all.removeAll(
+        Set.of(topics.budgets(), topics.relayPosition(), topics.published(), topics.owner()));
     assertThat(WireFormat.MESSAGES).containsOnlyKeys(all);
   }
 

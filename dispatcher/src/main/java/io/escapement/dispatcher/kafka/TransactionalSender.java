@@ -231,9 +231,9 @@ final class TransactionalSender implements AutoCloseable {
         answers.add(
             open.send(new ProducerRecord<>(one.topic(), one.partition(), FILLER_KEY, null)));
       }
-      long deadlineNanos = System.nanoTime() + timeout.toNanos();
+      long deadlineNanos = nanoClock.getAsLong() + timeout.toNanos();
       for (Future<RecordMetadata> answer : answers) {
-        answer.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        answer.get(deadlineNanos - nanoClock.getAsLong(), TimeUnit.NANOSECONDS);
       }
     } catch (ExecutionException | java.util.concurrent.TimeoutException e) {
       LOG.debug("a filler was not stored", e);
