@@ -70,6 +70,7 @@ class GrowthPostgresTest {
         (select coalesce(sum(pg_stat_get_xact_function_calls(oid)), 0) from pg_proc where oid > 16383)])
       from pg_class where relnamespace = 'escapement'::regnamespace""";
 
+  private static final String CONTROL = "ingest control rows 40 to 400";
   private static final List<String> UNITS = List.of("buffers", "rows", "calls");
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
@@ -119,18 +120,16 @@ class GrowthPostgresTest {
     for (Map.Entry<String, String> growth : GROWTH.entrySet()) {
       grow(growth.getValue(), N + 1, 10 * N);
       Map<String, Long> after = costs();
-      before.forEach(
-          (cost, earlier) -> {
-            // A higher index costs a buffer for each look-up, and each round leaves dead rows.
-            if (after.get(cost) > (cost.endsWith("buffers") ? 1.5 * earlier + 15 : earlier + 100)) {
-              grown.add(
-                  "%s: %s %d to %d".formatted(growth.getKey(), cost, earlier, after.get(cost)));
-            }
-          });
+      // A worker's periodic report, or planning after another test's DDL, can hit both rounds.
+      // Unlike those, growth shows in every round.
+      for (int i = 0; i < 3 && !List.of(CONTROL).containsAll(grown(before, after)); i++) {
+        costs().forEach((cost, again) -> after.merge(cost, again, Math::min));
+      }
+      grown(before, after).forEach(cost -> grown.add(growth.getKey() + ": " + cost));
       before = after;
     }
 
-    assertThat(grown).containsExactly("schedules: ingest control rows 40 to 400");
+    assertThat(grown).containsExactly("schedules: " + CONTROL);
   }
 
   /**
@@ -144,6 +143,18 @@ class GrowthPostgresTest {
     sql.run(action + " from generate_series(1, 13500)");
 
     assertThat(sql.buffers(action)).isLessThan(before + 15);
+  }
+
+  private static List<String> grown(Map<String, Long> before, Map<String, Long> after) {
+    List<String> grown = new ArrayList<>();
+    before.forEach(
+        (cost, earlier) -> {
+          // A higher index costs a buffer for each look-up, and each round leaves dead rows.
+          if (after.get(cost) > (cost.endsWith("buffers") ? 1.5 * earlier + 15 : earlier + 100)) {
+            grown.add("%s %d to %d".formatted(cost, earlier, after.get(cost)));
+          }
+        });
+    return grown;
   }
 
   private void grow(String growth, int first, int last) {
