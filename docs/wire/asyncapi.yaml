@@ -176,6 +176,7 @@ components:
           escapement_topic: {type: string, description: The topic of the invalid record.}
           escapement_partition: {type: string, pattern: '^[0-9]+$', description: Its partition.}
           escapement_offset: {type: string, pattern: '^[0-9]+$', description: Its offset.}
+          escapement_original: {type: string, description: 'Only of a delayed record: its id in receipts.'}
           escapement_withheld: {const: 'true', description: The value was too large and is left out.}
           escapement_repeated: {const: 'true', description: The dead letter may have been sent before.}
 

@@ -105,7 +105,7 @@ class BadConfigurationEndToEndTest {
         "ingest.hold-topics (given by --ingest-hold-topics) contains '"
             + receipts
             + "', which is not a requests topic; use "
-            + requests
+            + String.join(", ", requests, servers.topics().later(), servers.topics().delayed())
             + " or topics that begin with "
             + requests
             + ".",

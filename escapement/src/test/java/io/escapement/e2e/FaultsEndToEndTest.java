@@ -304,6 +304,7 @@ class FaultsEndToEndTest {
     String roles = pipeline.text("select string_agg(rolname, ' ') from pg_roles");
     named.removeAll(Set.of(roles.split(" ")));
     named.remove("escapement_outbox"); // a slot
+    named.remove("escapement_id"); // a misspelt header
     WireFormat.file("asyncapi.yaml")
         .at("/components/messages/deadLetter/headers/properties")
         .fieldNames()

@@ -86,6 +86,9 @@ class Format1UpgradeEndToEndTest {
    */
   private static void restore(TestServers servers, Pipeline pipeline) throws Exception {
     String name = pipeline.topics().prefix();
+    // Format 1 did not claim its topics.
+    String ledger = pipeline.text("select id from escapement.ledger");
+    pipeline.deleteTopics(List.of(pipeline.topics().owner() + "1-" + ledger));
     pipeline.execute("drop schema escapement cascade; drop publication escapement_outbox");
     ReleasedLedger.FORMAT_1.restore(pipeline.distribution().config().ledger());
     pipeline.execute("select pg_create_logical_replication_slot('" + name + "', 'pgoutput')");

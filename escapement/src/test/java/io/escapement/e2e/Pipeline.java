@@ -148,6 +148,13 @@ final class Pipeline implements AutoCloseable {
     return topic;
   }
 
+  void deleteTopics(List<String> topics) throws Exception {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrapServers()))) {
+      admin.deleteTopics(topics).all().get();
+      await().until(() -> admin.listTopics().names().get().stream().noneMatch(topics::contains));
+    }
+  }
+
   PartProcess ingest() throws Exception {
     return PartProcess.start(distribution, "ingest runs", "ingest");
   }

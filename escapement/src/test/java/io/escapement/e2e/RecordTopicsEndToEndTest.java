@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -92,7 +91,7 @@ class RecordTopicsEndToEndTest {
     List<String> topics =
         List.of(
             pipeline.topics().later(), pipeline.topics().delayed(), pipeline.topics().published());
-    delete(topics);
+    pipeline.deleteTopics(topics);
 
     Result ingest = call("doctor", "--part", "ingest");
     Result dispatch = call("doctor", "--part", "dispatch");
@@ -115,7 +114,7 @@ class RecordTopicsEndToEndTest {
     String first = pipeline.text("select id from escapement.ledger");
     String claim = pipeline.topics().owner() + "1-" + first;
 
-    delete(List.of(claim));
+    pipeline.deleteTopics(List.of(claim));
     assertThat(call("migrate").exit()).as("an existing installation claims its topics").isZero();
 
     String second = UUID.randomUUID().toString();
@@ -130,7 +129,7 @@ class RecordTopicsEndToEndTest {
     assertThatThrownBy(() -> pipeline.startInThisJvm(Assembly::startIngest))
         .hasMessageContaining(first);
 
-    delete(List.of(claim));
+    pipeline.deleteTopics(List.of(claim));
     pipeline.execute(
         "delete from escapement.ingest_position; alter sequence escapement.task_id restart");
     assertThat(call("migrate").err())
@@ -147,13 +146,6 @@ class RecordTopicsEndToEndTest {
 
   private Result call(String... arguments) throws Exception {
     return pipeline.distribution().call(arguments);
-  }
-
-  private void delete(List<String> topics) throws Exception {
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", pipeline.bootstrapServers()))) {
-      admin.deleteTopics(topics).all().get();
-      await().until(() -> admin.listTopics().names().get().stream().noneMatch(topics::contains));
-    }
   }
 
   private void send(String topic, String key, String value, String target, String delay)

@@ -43,8 +43,7 @@ class FailingTopicKafkaTest extends PublisherFixture {
 
     topics.create("deleted", 1, Map.of());
     clock.advance(Duration.ofMinutes(1));
-    db.execute("update escapement.refused_topic set probe_at = now()");
-    refused.probe();
+    probeNow();
     publisher.publish(claim("2"));
     assertThat(topics.values(deleted)).containsExactly("2");
     assertThat(problems.lines()).isEmpty();

@@ -189,6 +189,7 @@ class MarkerRepairKafkaTest extends PublisherFixture {
         });
     publish(topic, "1");
     clock.advance(Duration.ofMinutes(1));
+    probeNow();
     sameProducerAgain();
     publisher.publish(claim("1"));
     assertThat(topics.values(topic)).containsExactly("1");

@@ -141,6 +141,12 @@ abstract class PublisherFixture {
     return attempts;
   }
 
+  /** Lets the records of a topic go that was refused and works again. */
+  void probeNow() {
+    db.execute("update escapement.refused_topic set probe_at = now()");
+    refused.probe();
+  }
+
   long task(String id) {
     return db.number("select first_task from escapement.intent where event_id = '" + id + "'");
   }
