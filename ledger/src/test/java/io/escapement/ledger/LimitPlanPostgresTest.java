@@ -99,9 +99,10 @@ class LimitPlanPostgresTest {
   void aClaimReadsOnlyTheLimitsOfItsLanes() {
     limitTenants(1, 500);
     assertThat(sql.rowsRead("select claim_next('w', 'empty', 1)", "limit_use")).isZero();
-    // The first claims read the limit of each lane that they store.
+    // Claims read the limit of each lane that they store, and find more lanes after a pause. So
+    // these walk over all lanes first.
     String claim = "select claim_next('w', 'default', 1, p_resume => true)";
-    sql.run(claim + ";" + claim);
+    sql.run((claim + ";").repeat(500 / LANES_OF_A_CURSOR + 2));
     assertThat(sql.rowsRead(claim, "limit_use")).isLessThan(4 * LANES_OF_A_CURSOR);
   }
 
@@ -145,7 +146,14 @@ class LimitPlanPostgresTest {
         select submit('/plan', n::text, 't' || n, 'work', 'x'), set_dispatch_limit('tenant', 't' || n, 1)
         from generate_series(%d, %d) n"""
             .formatted(first, last));
-    sql.run("update limit_use set counted_at = now(), earlier_claims = '{}'");
+    // Old row versions would be read while another test has an open transaction.
+    sql.run(
+        """
+        update limit_use set counted_at = now(), earlier_claims = '{}';
+        create temp table copy as table limit_use;
+        truncate limit_use;
+        insert into limit_use overriding system value table copy;
+        drop table copy""");
   }
 
   /** The rows that the plan nodes of all nested statements return or filter out. */

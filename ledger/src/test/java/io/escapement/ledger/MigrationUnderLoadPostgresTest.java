@@ -22,6 +22,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -93,7 +94,7 @@ class MigrationUnderLoadPostgresTest {
     awaitProgress();
     admitting = false;
     load.get(0).get();
-    await().until(() -> completed.get() == accepted.size());
+    await().until(() -> completed.get() == accepted.size() || !unexpected.isEmpty());
     working = false;
     for (Future<?> one : load) {
       one.get();
@@ -205,17 +206,26 @@ class MigrationUnderLoadPostgresTest {
                       .waiting());
           repeat(() -> List.of(worker.applyDeltas()));
         }
-        completed.addAndGet(
-            (int)
-                repeat(
-                        () ->
-                            worker
-                                .attempts()
-                                .observe(tasks.stream().map(this::completion).toList()))
-                    .stream()
-                    .filter(ObserveAnswer.Applied.class::isInstance)
-                    .count());
+        complete(worker, tasks);
         LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
+      }
+    }
+  }
+
+  /** Repeats what is busy, as a dispatcher does: the other worker's claim can lock a task. */
+  private void complete(DispatchLedger worker, List<ClaimedTask> tasks) {
+    List<Observation> open = new ArrayList<>(tasks.stream().map(this::completion).toList());
+    while (working && !open.isEmpty()) {
+      for (ObserveAnswer answer : repeat(() -> worker.attempts().observe(open))) {
+        if (answer instanceof ObserveAnswer.Busy) {
+          continue;
+        }
+        open.removeIf(one -> one.task() == answer.task());
+        if (answer instanceof ObserveAnswer.Applied) {
+          completed.incrementAndGet();
+        } else {
+          unexpected.add("observe: " + answer);
+        }
       }
     }
   }
