@@ -6769,7 +6769,7 @@ function escapement.record_problems()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b98e08ea1b74c7179e69a10064a6b6b9
+  body 2714167465cac2ee3e7e96c91268272e
 comment The rows of problems() about records.
 
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
@@ -6962,7 +6962,7 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c598c77a48341dbbf4c60f76788be666
+  body 269dbc1f649d18954a0a4a65b78c3df4
 comment The rows of problems() about requests that were refused or have not come through ingest.
 
 function escapement.require_admissible(s escapement.schedule)

@@ -96,7 +96,7 @@ class DelayedRecordsPostgresTest {
     assertThat(problem("RECORDS_WAITING"))
         .singleElement()
         .asString()
-        .contains("partition 1 of " + TOPIC, "5 minutes");
+        .contains("partition 1 of " + TOPIC, "5 minutes", "waiting records: 1");
     assertThat(sql.run("select detail from history('/own.later', '0-0')").getLast())
         .contains("its cancellation");
 
@@ -223,7 +223,16 @@ class DelayedRecordsPostgresTest {
     assertThat(problem("REFUSED"))
         .singleElement()
         .asString()
-        .contains("delayed records were refused", "dead letters");
+        .contains("delayed records were refused", "refused records: 2", "dead letters");
+
+    sql.run("select record_refusals(false, '{invalid}', '{why}', '{/shop}', '{r1}', '{kafka}')");
+    assertThat(problem("REFUSED")).hasSize(2);
+    sql.run("update refusal set at = at - interval '2 hours'");
+    assertThat(problem("REFUSED"))
+        .as("a later refusal of a request does not hide the records")
+        .singleElement()
+        .asString()
+        .contains("refused records: 2");
   }
 
   @Test

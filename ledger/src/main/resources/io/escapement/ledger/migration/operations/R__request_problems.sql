@@ -59,16 +59,20 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   -- The sender of a request reads its receipt. An application that enqueues, or the producer of a
   -- delayed record, may not notice a refusal for a long time.
   select 'REFUSED', coalesce(nullif(k.name, ''), 'unknown kind'), r.at,
-         format('%s were refused; the latest is %s of %s (%s): %s',
-           case when delayed then 'delayed records' else w.what end, r.event_id, r.source, r.decision, r.reason),
+         format('%s were refused; %sthe latest is %s of %s (%s): %s',
+           case when delayed then 'delayed records' else w.what end,
+           case when delayed then format('refused records: %s; ', records) end, r.event_id, r.source, r.decision, r.reason),
          case when delayed then 'remove the cause and send their dead letters again'
            else 'correct the sender and send them again' end || '; to list them: table escapement.refusals;'
   from (select name from kind union all select '') k
     cross join (values (true, 'enqueued requests', interval '1 day'),
                        (false, 'requests from Kafka', interval '1 hour')) w(enqueued, what, shown)
-    cross join lateral (select * from refusal r where r.enqueued = w.enqueued and r.kind = k.name
-                        order by r.id desc limit 1) r
-    cross join is_delayed_record(r.source, substr(r.source, 2)) delayed
+    cross join lateral (
+      select is_delayed_record(source, substr(source, 2)) as delayed, max(id) as latest, count(*) as records
+      from (select id, source, at from refusal where enqueued = w.enqueued and kind = k.name
+            order by id desc limit 1000) kept
+      where at > now() - interval '1 day' group by 1) g
+    cross join lateral (select * from refusal where (enqueued, kind, id) = (w.enqueued, k.name, g.latest) offset 0) r
   where r.at > now() - case when delayed then interval '1 day' else w.shown end
   union all
   select 'TASKS_DEFERRED', p.topic || '-' || p.partition, d.due_at,

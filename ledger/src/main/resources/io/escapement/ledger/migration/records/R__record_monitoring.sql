@@ -23,18 +23,17 @@ language sql stable set search_path = escapement, pg_temp set enable_sort = off 
   select 'RECORDS_WAITING', substr(s.source, 2), coalesce(t.record_due, nullif(s.read_until, 'epoch')),
          concat('ingest has not read ', 'partition ' || s.behind || ' of ', substr(s.source, 2), ' to its end',
            case when t.record_due is not null then format(
-             '; due records with an id wait for their cancellations, for at most %s minutes',
-             extract(minute from longest_read_wait())) end),
+             '; due records with an id wait for their cancellations, for at most %s minutes; waiting records: %s',
+             extract(minute from longest_read_wait()), t.records) end),
          concat('if ingest runs and is not behind, end the open transaction there; to find it: kafka-transactions.sh',
            ' --bootstrap-server BROKER describe-producers --topic ', substr(s.source, 2), ' --partition ', coalesce(s.behind::text, 'N'))
-  from record_source s left join lateral (
-    select record_due from (
+  from record_source s cross join lateral (
+    select min(record_due) as record_due, count(*) as records from (
       select t, record_due from task t
       where key_hash is not null and state = 'SCHEDULED' and record_due > s.read_until
         and record_due < now() - interval '5 seconds'
       order by record_due desc limit 1000) w
-    where (select namespace from intent where id = (w.t).intent_id) = s.source and unread_partition(w.t) is not null
-    order by record_due limit 1) t on true
+    where (select namespace from intent where id = (w.t).intent_id) = s.source and unread_partition(w.t) is not null) t
   where t.record_due is not null or s.behind is not null and s.read_until < now() - interval '30 seconds'
   union all
   select 'RECORD_REPLACED', substr(source, 2), retargeted_at, retargeted,
