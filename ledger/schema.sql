@@ -3557,7 +3557,7 @@ function escapement.cancel_overtaken(p_partitions escapement.batch_partition[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body b01b5e8fe7141d2952e47ea5b9e2b69f
+  body a50e812e660ce8f019ce485933e7c62c
 comment Cancels the undecided records that a later one has overtaken. They lose their key, so that they
 replace nothing. A later replacement in this batch may yet be refused, so the record only yields to
 it. It locks the budgets, so that concurrent admissions see each other's records.
@@ -5169,7 +5169,7 @@ function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition int
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2efcfc1f8ad1b099fc32d56f7d9f220b
+  body 104e519b8bc8a593cfa34aaee0cd83a3
 grant execute to escapement_ingest
 comment Notes the records with ids that a held partition has behind its position; they are admitted in their
 turn. A cancellation cancels the stored record of its id now, which makes room.
@@ -5595,6 +5595,12 @@ function escapement.is_restricted(p_right text)
 comment Whether the session's login needs grants for a right: 'enqueue', 'claim' or 'read'. A login is
 restricted once it, or one of its roles, has had a kind grant. Operators and ingest are never
 restricted, and readers are not restricted for reading.
+
+function escapement.is_sent_after(p_one bigint[], p_other bigint[])
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN CASE WHEN ((p_one)[1] = (p_other)[1]) THEN ((p_one)[2] > (p_other)[2]) ELSE ((p_one)[3] > (p_other)[3]) END
+comment Compares two origins. The records of a producer's batch have one timestamp.
 
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
   returns boolean
@@ -6345,6 +6351,13 @@ It visits each tenant once, starting after p_after and wrapping around. It skips
 are keys of p_skip. After p_lookups look-ups or p_lanes lanes, it stops between two tenants. The
 last row then has no kind, and its tenant is the next call's p_after.
 
+function escapement.origin_of(p_event_id text, p_issued bigint)
+  returns bigint[]
+  language sql, immutable, parallel safe
+  BEGIN ATOMIC SELECT ARRAY[(m.m[1])::bigint, (m.m[2])::bigint, LEAST(((m.m[3])::bigint * 1000), origin_of.p_issued)] AS "array" FROM regexp_match(origin_of.p_event_id, '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$'::text) m(m); END
+comment Where and when a record was first sent: its partition, offset and time. The time is taken from its id,
+because the reader raises the "issued" of an old record.
+
 function escapement.out_of_turn(p_requests escapement.enqueued[])
   returns bigint[]
   language plpgsql, stable, parallel unsafe
@@ -6769,7 +6782,7 @@ function escapement.record_problems()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2714167465cac2ee3e7e96c91268272e
+  body 3618fc139f70f03f05b0831ba7a8b218
 comment The rows of problems() about records.
 
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
@@ -7753,14 +7766,14 @@ function escapement.store_schedule(s escapement.schedule)
 comment Stores a definition. Returns CREATED, CHANGED, UNCHANGED or REFUSED. REFUSED means that s is
 declared and the stored schedule is not. It locks and writes only if something changes.
 
-function escapement.stored_after(p_key uuid, p_kind text, p_issued bigint)
+function escapement.stored_after(p_key uuid, p_kind text, p_origin bigint[])
   returns text
   language plpgsql, stable, parallel unsafe
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f3de0427f255578012afd5370db2e5d6
-comment The identity of a stored record or cancellation of a key that was sent after p_issued; null if none is known.
+  body 525e37d657baa22fb58c9360780fe59a
+comment The identity of a stored record or cancellation of a key that was sent after p_origin; null if none is known.
 
 function escapement.stored_request(p_source text, p_id text, p_kind text)
   returns TABLE(state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, expires_at timestamp with time zone, undecided boolean)
@@ -7953,7 +7966,7 @@ function escapement.track_keyed_task()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body acb3f3ac42a0c3d53de4fae068c7fdaa
+  body a3ab4683e448aabaabf47d12221e6bb5
 
 function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[], p_action text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_release boolean DEFAULT true)
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)

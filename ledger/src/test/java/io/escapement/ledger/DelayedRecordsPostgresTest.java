@@ -44,7 +44,13 @@ class DelayedRecordsPostgresTest {
 
   /** Without a topic, it is a cancellation. Each is sent later than the one before. */
   private record Sent(
-      int partition, long offset, Instant at, String id, String topic, String value) {
+      int partition,
+      long offset,
+      Instant at,
+      String id,
+      String topic,
+      String value,
+      String eventId) {
     Submission.Request request(int index) {
       String json =
           "{'topic': '%s', 'value': %s}".formatted(topic, value == null ? null : "'" + value + "'");
@@ -52,7 +58,7 @@ class DelayedRecordsPostgresTest {
           index,
           offset,
           "/" + TOPIC,
-          "resent".equals(value) ? "7-7" : partition + "-" + offset,
+          eventId,
           "acme",
           "kafka",
           id,
@@ -271,6 +277,7 @@ class DelayedRecordsPostgresTest {
     catchUp.readRecordsAhead(new PositionAdvance(key(0), 1L, 3), List.of(sent[2].request(0)));
     assertThat(reportEnds()).isTrue();
     assertThat(claim()).isEmpty();
+    assertThat(problem("RECORDS_WAITING")).singleElement().asString().contains("partition 0 of");
 
     sql.run("select set_limits(p_max_tasks => 10)");
     admit(sent[1], sent[2]);
@@ -301,11 +308,75 @@ class DelayedRecordsPostgresTest {
       default -> admit(cancellation(0, "b"));
     }
     reportEnds();
-    Sent now = record(0, "a", "resent");
-    admit(new Sent(0, now.offset(), start.minusSeconds(1), "a", "orders", "resent"));
+    admit(resent("resent", "7-7", start.minusSeconds(1)));
     reportEnds();
 
     assertThat(String.join("", claim())).isEqualTo(survivor);
+  }
+
+  /** The reader has raised the letter's time, as it does with one that is a week old. */
+  @ParameterizedTest
+  @CsvSource({"-1, stored", "1, resent"})
+  void anOldDeadLetterIsComparedByTheTimeOfItsOriginal(long millis, String survivor) {
+    admit(record(0, "a", "stored"));
+    reportEnds();
+    admit(resent("resent", "7-7-" + (start.toEpochMilli() + millis), start.plusSeconds(1)));
+    reportEnds();
+
+    assertThat(claim()).containsExactly(survivor);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, ''", "6, resent"})
+  void aDeadLetterIsComparedByItsOffsetWithTheRestOfItsProducersBatch(int offset, String survivor) {
+    ends.put(0, 5L);
+    admit(cancellation(0, "a"));
+    ends.put(0, 7L);
+    reportEnds();
+    admit(resent("resent", "0-" + offset + "-" + start.toEpochMilli(), start));
+    reportEnds();
+
+    assertThat(String.join("", claim())).isEqualTo(survivor);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void deadLettersThatAreSentAgainTogetherKeepTheOrderOfTheirOriginals(boolean inOrder) {
+    ends.put(0, 20L);
+    int first = inOrder ? 9 : 10;
+    int second = inOrder ? 10 : 9;
+    admit(
+        resent("offset " + first, "0-" + first + "-" + start.toEpochMilli(), start),
+        resent("offset " + second, "0-" + second + "-" + start.toEpochMilli(), start));
+    reportEnds();
+
+    assertThat(claim()).containsExactly("offset 10");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDeadLetterLosesAgainstACancellationThatWasNotFirstInItsKey(boolean behindAClaim) {
+    if (behindAClaim) {
+      admit(record(0, "a", "published"));
+      assertThat(claim()).hasSize(1);
+    }
+    Sent[] before = behindAClaim ? new Sent[0] : new Sent[] {cancellation(0, "a")};
+    Sent refused = send(0, "a", "forbidden", "refused");
+    admit(
+        Stream.concat(Stream.of(before), Stream.of(refused, cancellation(0, "a")))
+            .toArray(Sent[]::new));
+    sql.run(
+        "select observe(array[id], array[attempt], '{ACCEPTED}') from task where state = 'CLAIMED'");
+    reportEnds();
+    assertThat(claim()).isEmpty();
+
+    admit(resent("resent", refused.eventId(), refused.at()));
+    reportEnds();
+    assertThat(claim()).isEmpty();
+
+    admit(record(0, "a", "new"));
+    reportEnds();
+    assertThat(claim()).containsExactly("new");
   }
 
   @Test
@@ -339,13 +410,20 @@ class DelayedRecordsPostgresTest {
   }
 
   private Sent send(int partition, String id, String topic, String value) {
+    long offset = ends.merge(partition, 1L, Long::sum) - 1;
     return new Sent(
         partition,
-        ends.merge(partition, 1L, Long::sum) - 1,
+        offset,
         start.plusMillis(sentSoFar++),
         id,
         topic,
-        value);
+        value,
+        partition + "-" + offset);
+  }
+
+  /** A dead letter with the id "a". */
+  private Sent resent(String value, String original, Instant at) {
+    return new Sent(0, ends.merge(0, 1L, Long::sum) - 1, at, "a", "orders", value, original);
   }
 
   private PartitionKey key(int partition) {

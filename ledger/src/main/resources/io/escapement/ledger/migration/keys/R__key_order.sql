@@ -73,6 +73,11 @@ begin
   end if;
   if new.state >= 'QUARANTINED' then
     if new.state >= 'DONE' and old.due_at is null then
+      -- The cancellation of a record stays like a former head, so that an older dead letter loses against it.
+      if old.record_due is not null and old.bytes = 0 then
+        update keyed_task set position = -position, head_since = now(), due_at = null, kind = null, waits_since = null
+        where task_id = new.id and due_at is not null;
+      end if;
       delete from keyed_task where task_id = new.id and due_at is not null;
     end if;
     insert into key_slip (key_hash) values (new.key_hash);

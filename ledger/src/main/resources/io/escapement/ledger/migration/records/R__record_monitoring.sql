@@ -21,16 +21,22 @@ language sql stable set search_path = escapement, pg_temp set enable_sort = off 
    order by f.records desc limit 20)
   union all
   select 'RECORDS_WAITING', substr(s.source, 2), coalesce(t.record_due, nullif(s.read_until, 'epoch')),
-         concat('ingest has not read ', 'partition ' || s.behind || ' of ', substr(s.source, 2), ' to its end',
+         concat('ingest has not read ', 'partition ' || coalesce(s.behind, held) || ' of ', substr(s.source, 2), ' to its end',
            case when t.record_due is not null then format(
              '; due records with an id wait for their cancellations, for at most %s minutes; waiting records: %s',
              extract(minute from longest_read_wait()), t.records) end),
-         concat('if ingest runs and is not behind, end the open transaction there; to find it: kafka-transactions.sh',
-           ' --bootstrap-server BROKER describe-producers --topic ', substr(s.source, 2), ' --partition ', coalesce(s.behind::text, 'N'))
-  from record_source s cross join lateral (
+         case when s.behind is null and held is not null then 'make room for the records that wait there, with set_limits() or set_tenant()' else
+           concat('if ingest runs and is not behind, end the open transaction there; to find it: kafka-transactions.sh',
+           ' --bootstrap-server BROKER describe-producers --topic ', substr(s.source, 2), ' --partition ', coalesce(s.behind::text, 'N')) end
+  from record_source s
+    -- A held partition counts as read, but a record still waits for its replacement there.
+    cross join lateral (
+      select min(partition) as held from ingest_position where topic = substr(s.source, 2) and held_since is not null) h
+    cross join lateral (
     select min(record_due) as record_due, count(*) as records from (
       select t, record_due from task t
-      where key_hash is not null and state = 'SCHEDULED' and record_due > s.read_until
+      where key_hash is not null and state = 'SCHEDULED'
+        and record_due > case when held is null then s.read_until else 'epoch' end
         and record_due < now() - interval '5 seconds'
       order by record_due desc limit 1000) w
     where (select namespace from intent where id = (w.t).intent_id) = s.source and unread_partition(w.t) is not null) t

@@ -47,16 +47,35 @@ create or replace function escapement.is_resent(p_event_id text, p_partition int
 language sql stable parallel safe
 return not starts_with(p_event_id || '-', concat(p_partition, '-', p_offset, '-'));
 
--- The identity of a stored record or cancellation of a key that was sent after p_issued; null if none is known.
-create or replace function escapement.stored_after(p_key uuid, p_kind text, p_issued bigint) returns text
+-- Where and when a record was first sent: its partition, offset and time. The time is taken from its id,
+-- because the reader raises the "issued" of an old record.
+create or replace function escapement.origin_of(p_event_id text, p_issued bigint) returns bigint[]
+language sql immutable parallel safe
+begin atomic
+  select array[m[1]::bigint, m[2]::bigint, least(m[3]::bigint * 1000, p_issued)]
+  from regexp_match(p_event_id, '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$') m;
+end;
+
+-- Compares two origins. The records of a producer's batch have one timestamp.
+create or replace function escapement.is_sent_after(p_one bigint[], p_other bigint[]) returns boolean
+language sql immutable parallel safe
+return case when p_one[1] = p_other[1] then p_one[2] > p_other[2] else p_one[3] > p_other[3] end;
+
+-- The identity of a stored record or cancellation of a key that was sent after p_origin; null if none is known.
+create or replace function escapement.stored_after(p_key uuid, p_kind text, p_origin bigint[]) returns text
 language plpgsql stable set search_path = escapement, pg_temp set enable_bitmapscan = off set jit = off as $$
 begin
   return (select i.namespace || '|' || i.event_id
           from ((select (t).intent_id from key_predecessors(p_key, p_kind) limit 1)
                 union all
-                select (select intent_id from task where id = h.task_id) from head_of(p_key) h) k(id),
+                select (select intent_id from task where id = h.task_id)
+                from (select task_id from head_of(p_key)
+                      union all
+                      -- See track_keyed_task().
+                      (select task_id from keyed_task where key_hash = p_key and head_since is not null and position < 0
+                       order by position limit 1)) h) k(id),
             lateral (select * from intent where id = k.id offset 0) i
-          where i.issued_at > from_micros(p_issued) limit 1);
+          where is_sent_after(origin_of(i.event_id, to_micros(i.issued_at)), p_origin) limit 1);
 end $$;
 
 -- Cancels the undecided records that a later one has overtaken. They lose their key, so that they
@@ -74,19 +93,23 @@ begin
   for f in
     with batch as materialized (
       select u.ord, u.key_hash, u.kind, u.partition_index, u.record_offset, u.issued, u.source, u.event_id,
-             u.cancelled, is_resent(u.event_id, p_partitions[u.partition_index].partition, u.record_offset) as resent
-      from unnest(requests, verdicts) u
+             u.cancelled, resent, case when resent then origin_of(u.event_id, u.issued)
+               else array[p_partitions[u.partition_index].partition, u.record_offset, u.issued] end as origin
+      from unnest(requests, verdicts) u,
+        is_resent(u.event_id, p_partitions[u.partition_index].partition, u.record_offset) resent
       where u.decision is null and u.obstacle is null and u.key_hash is not null and is_delayed(u.content_type)
         and p_partitions[u.partition_index].topic_id is not null
     ),
     compared as (
-      select *, first_value(issued) over w > issued and (resent or first_value(partition_index) over w <> partition_index)
-                  as yields,
+      select *, is_sent_after(first_value(origin) over w, origin)
+                  and (resent or first_value(partition_index) over w <> partition_index) as yields,
+             first_value(issued) over w as last_issued,
              first_value(case when cancelled then source || '|' || event_id end) over w as last_cancellation
-      from batch window w as (partition by key_hash order by issued desc, ord desc)
+      from batch window w as (partition by key_hash order by origin[3] desc, origin[2] desc, ord desc)
     )
-    select b.ord, b.yields, coalesce(l.source || '|' || l.event_id, case when b.yields then b.last_cancellation end,
-             case when b.resent then stored_after(b.key_hash, b.kind, b.issued) end) as later
+    select b.ord, b.yields, b.last_issued,
+           coalesce(l.source || '|' || l.event_id, case when b.yields then b.last_cancellation end,
+             case when b.resent then stored_after(b.key_hash, b.kind, b.origin) end) as later
     from compared b
       left join lateral later_record(b.key_hash, p_partitions[b.partition_index].topic_id,
         p_partitions[b.partition_index].partition, b.record_offset, b.issued) l on true
@@ -100,8 +123,10 @@ begin
       r.cancel_reason := 'replaced by ' || f.later;
       v.reason := 'already ' || r.cancel_reason;
       v.key_hash := null;
-      requests[f.ord] := r;
+    else
+      r.issued := least(r.issued, f.last_issued - 1); -- compare_with_predecessors() knows only this time
     end if;
+    requests[f.ord] := r;
     verdicts[f.ord] := v;
   end loop;
 end $$;
@@ -227,7 +252,8 @@ begin
     where u."offset" >= c_position order by u."offset"
   loop
     continue when exists (select from later_record(r.key_hash, p_topic_id, p_partition, r."offset", r.issued))
-      or is_resent(r.event_id, p_partition, r."offset") and stored_after(r.key_hash, r.kind, r.issued) is not null;
+      or is_resent(r.event_id, p_partition, r."offset")
+        and stored_after(r.key_hash, r.kind, origin_of(r.event_id, r.issued)) is not null;
     v_earlier := case when r.cancels then find_predecessor(r.key_hash, r.kind) end;
     if v_earlier.bytes is not null then
       perform cancel_locked(array[v_earlier.task], array['replaced by ' || r.source || '|' || r.event_id], 'REPLACED');
