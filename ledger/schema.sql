@@ -6975,7 +6975,7 @@ function escapement.request_problems()
   returns TABLE(problem text, subject text, since timestamp with time zone, detail text, next_step text)
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 269dbc1f649d18954a0a4a65b78c3df4
+  body 584ad2d86bc5579e3a4cd5bd8a0f4e18
 comment The rows of problems() about requests that were refused or have not come through ingest.
 
 function escapement.require_admissible(s escapement.schedule)

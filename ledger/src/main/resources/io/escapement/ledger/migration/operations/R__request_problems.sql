@@ -64,13 +64,13 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
            case when delayed then format('refused records: %s; ', records) end, r.event_id, r.source, r.decision, r.reason),
          case when delayed then 'remove the cause and send their dead letters again'
            else 'correct the sender and send them again' end || '; to list them: table escapement.refusals;'
-  from (select name from kind union all select '') k
+  from (select name, topics is not null as takes_records from kind union all select '', true) k
     cross join (values (true, 'enqueued requests', interval '1 day'),
                        (false, 'requests from Kafka', interval '1 hour')) w(enqueued, what, shown)
     cross join lateral (
       select is_delayed_record(source, substr(source, 2)) as delayed, max(id) as latest, count(*) as records
       from (select id, source, at from refusal where enqueued = w.enqueued and kind = k.name
-            order by id desc limit 1000) kept
+            order by id desc limit case when k.takes_records and not w.enqueued then 1000 else 1 end) kept
       where at > now() - interval '1 day' group by 1) g
     cross join lateral (select * from refusal where (enqueued, kind, id) = (w.enqueued, k.name, g.latest) offset 0) r
   where r.at > now() - case when delayed then interval '1 day' else w.shown end
