@@ -3557,7 +3557,7 @@ function escapement.cancel_overtaken(p_partitions escapement.batch_partition[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body a50e812e660ce8f019ce485933e7c62c
+  body 293875788857a8979291354a62aa46a2
 comment Cancels the undecided records that a later one has overtaken. They lose their key, so that they
 replace nothing. A later replacement in this batch may yet be refused, so the record only yields to
 it. It locks the budgets, so that concurrent admissions see each other's records.
@@ -5169,7 +5169,7 @@ function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition int
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 104e519b8bc8a593cfa34aaee0cd83a3
+  body e44f7f0ee287c113d0e5cce8dadea7dc
 grant execute to escapement_ingest
 comment Notes the records with ids that a held partition has behind its position; they are admitted in their
 turn. A cancellation cancels the stored record of its id now, which makes room.
@@ -5599,7 +5599,7 @@ restricted, and readers are not restricted for reading.
 function escapement.is_sent_after(p_one bigint[], p_other bigint[])
   returns boolean
   language sql, immutable, parallel safe
-  RETURN CASE WHEN ((p_one)[1] = (p_other)[1]) THEN ((p_one)[2] > (p_other)[2]) ELSE ((p_one)[3] > (p_other)[3]) END
+  RETURN CASE WHEN ((p_one)[1] = (p_other)[1]) THEN ((p_one)[2] > (p_other)[2]) WHEN ((p_one)[1] <> (p_other)[1]) THEN ((p_one)[3] > (p_other)[3]) ELSE (ROW((p_one)[3], (p_one)[2]) > ROW((p_other)[3], (p_other)[2])) END
 comment Compares two origins. The records of a producer's batch have one timestamp.
 
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
@@ -6351,12 +6351,13 @@ It visits each tenant once, starting after p_after and wrapping around. It skips
 are keys of p_skip. After p_lookups look-ups or p_lanes lanes, it stops between two tenants. The
 last row then has no kind, and its tenant is the next call's p_after.
 
-function escapement.origin_of(p_event_id text, p_issued bigint)
+function escapement.origin_of(p_source text, p_event_id text, p_issued bigint)
   returns bigint[]
-  language sql, immutable, parallel safe
-  BEGIN ATOMIC SELECT ARRAY[(m.m[1])::bigint, (m.m[2])::bigint, LEAST(((m.m[3])::bigint * 1000), origin_of.p_issued)] AS "array" FROM regexp_match(origin_of.p_event_id, '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$'::text) m(m); END
+  language sql, stable, parallel safe
+  BEGIN ATOMIC SELECT ARRAY[( SELECT (m.m[1])::bigint AS m FROM escapement.ingest_position WHERE (ingest_position.topic = substr(origin_of.p_source, 2)) HAVING (count(DISTINCT ingest_position.topic_id) = 1)), (m.m[2])::bigint, LEAST(((m.m[3])::bigint * 1000), origin_of.p_issued)] AS "array" FROM regexp_match( CASE WHEN escapement.is_delayed_record(origin_of.p_source, substr(origin_of.p_source, 2)) THEN origin_of.p_event_id ELSE NULL::text END, '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$'::text) m(m); END
 comment Where and when a record was first sent: its partition, offset and time. The time is taken from its id,
-because the reader raises the "issued" of an old record.
+because the reader raises the "issued" of an old record. A record of another source has only a time.
+The partition is null if the topic was created again, because its offsets then repeat.
 
 function escapement.out_of_turn(p_requests escapement.enqueued[])
   returns bigint[]
@@ -7772,7 +7773,7 @@ function escapement.stored_after(p_key uuid, p_kind text, p_origin bigint[])
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 525e37d657baa22fb58c9360780fe59a
+  body 09c9ab177864ec572afd9fe1c92f9697
 comment The identity of a stored record or cancellation of a key that was sent after p_origin; null if none is known.
 
 function escapement.stored_request(p_source text, p_id text, p_kind text)

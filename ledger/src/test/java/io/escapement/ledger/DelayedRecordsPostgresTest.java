@@ -13,6 +13,7 @@ import io.escapement.ledger.admission.RecordEnvelope;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.outbox.OutboxEvent;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,10 +37,10 @@ class DelayedRecordsPostgresTest {
   @AutoClose private final OwnerSession sql = new OwnerSession(db);
 
   private final CatchUpCalls catchUp = db.ingest().catchUp();
-  private final UUID topicId = UUID.randomUUID();
-  private final Instant start = Instant.now().minusSeconds(60);
+  private final Instant start = Instant.now().minusSeconds(60).truncatedTo(ChronoUnit.MILLIS);
   private final Map<Integer, Long> ends = new HashMap<>();
   private final Map<Integer, Long> positions = new HashMap<>();
+  private UUID topicId = UUID.randomUUID();
   private int sentSoFar;
 
   /** Without a topic, it is a cancellation. Each is sent later than the one before. */
@@ -377,6 +378,67 @@ class DelayedRecordsPostgresTest {
     admit(record(0, "a", "new"));
     reportEnds();
     assertThat(claim()).containsExactly("new");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"50, 3, 1, resent", "3, 50, -1, stored", "3, 4, 0, resent", "4, 3, 0, stored"})
+  void aDeadLetterIsComparedByItsTimeIfTheTopicWasCreatedAgain(
+      long storedOffset, long offset, long millis, String survivor) {
+    ends.put(0, storedOffset);
+    admit(record(0, "a", "stored"));
+    reportEnds();
+    sql.run("delete from latest_record");
+    topicId = UUID.randomUUID();
+    positions.clear();
+    ends.put(0, 10L);
+
+    Instant sent = start.plusMillis(millis);
+    admit(resent("resent", "0-" + offset + "-" + sent.toEpochMilli(), sent));
+    reportEnds();
+
+    assertThat(claim()).containsExactly(survivor);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"fix", "2027-01-05", "0-0"})
+  void aDeadLetterLosesAgainstALaterRecordOfAnOperator(String id) {
+    ends.put(0, 5L);
+    sql.run(
+        """
+        select enqueue('/operator', '%s', 'kafka', '{"topic": "orders", "value": "corrected"}', 'acme',
+          p_subject => 'a')"""
+            .formatted(id));
+    db.ingest().decideEnqueued(null, false, 100);
+    admit(resent("resent", "0-4-" + start.toEpochMilli(), start));
+    reportEnds();
+
+    assertThat(claim()).containsExactly("corrected");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1800000000000000", "999999999999999999"})
+  void aDeadLetterLosesAgainstACancellationWithAnyTimestamp(String timestamp) {
+    ends.put(0, 7L);
+    admit(new Sent(0, 6, start.plusSeconds(1), "a", null, null, "0-6-" + timestamp));
+    reportEnds();
+    admit(resent("resent", "0-5-" + start.toEpochMilli(), start));
+    reportEnds();
+
+    assertThat(claim()).isEmpty();
+  }
+
+  /** The reader raises each old letter's time by its own clock. */
+  @Test
+  void anOldDeadLetterThatIsSentTwiceStillWinsAgainstAnEarlierOne() {
+    ends.put(0, 20L);
+    String sent = "-" + start.toEpochMilli();
+    admit(
+        resent("later", "0-10" + sent, start.plusMillis(1)),
+        resent("earlier", "0-9" + sent, start.plusMillis(2)),
+        resent("later", "0-10" + sent, start.plusMillis(3)));
+    reportEnds();
+
+    assertThat(claim()).containsExactly("later");
   }
 
   @Test

@@ -48,18 +48,25 @@ language sql stable parallel safe
 return not starts_with(p_event_id || '-', concat(p_partition, '-', p_offset, '-'));
 
 -- Where and when a record was first sent: its partition, offset and time. The time is taken from its id,
--- because the reader raises the "issued" of an old record.
-create or replace function escapement.origin_of(p_event_id text, p_issued bigint) returns bigint[]
-language sql immutable parallel safe
+-- because the reader raises the "issued" of an old record. A record of another source has only a time.
+-- The partition is null if the topic was created again, because its offsets then repeat.
+create or replace function escapement.origin_of(p_source text, p_event_id text, p_issued bigint) returns bigint[]
+language sql stable parallel safe
 begin atomic
-  select array[m[1]::bigint, m[2]::bigint, least(m[3]::bigint * 1000, p_issued)]
-  from regexp_match(p_event_id, '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$') m;
+  select array[
+    (select m[1]::bigint from escapement.ingest_position where topic = substr(p_source, 2)
+     having count(distinct topic_id) = 1),
+    m[2]::bigint, least(m[3]::bigint * 1000, p_issued)]
+  from regexp_match(case when escapement.is_delayed_record(p_source, substr(p_source, 2)) then p_event_id end,
+    '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$') m;
 end;
 
 -- Compares two origins. The records of a producer's batch have one timestamp.
 create or replace function escapement.is_sent_after(p_one bigint[], p_other bigint[]) returns boolean
 language sql immutable parallel safe
-return case when p_one[1] = p_other[1] then p_one[2] > p_other[2] else p_one[3] > p_other[3] end;
+return case when p_one[1] = p_other[1] then p_one[2] > p_other[2]
+            when p_one[1] <> p_other[1] then p_one[3] > p_other[3]
+            else (p_one[3], p_one[2]) > (p_other[3], p_other[2]) end;
 
 -- The identity of a stored record or cancellation of a key that was sent after p_origin; null if none is known.
 create or replace function escapement.stored_after(p_key uuid, p_kind text, p_origin bigint[]) returns text
@@ -75,7 +82,7 @@ begin
                       (select task_id from keyed_task where key_hash = p_key and head_since is not null and position < 0
                        order by position limit 1)) h) k(id),
             lateral (select * from intent where id = k.id offset 0) i
-          where is_sent_after(origin_of(i.event_id, to_micros(i.issued_at)), p_origin) limit 1);
+          where is_sent_after(origin_of(i.namespace, i.event_id, to_micros(i.issued_at)), p_origin) limit 1);
 end $$;
 
 -- Cancels the undecided records that a later one has overtaken. They lose their key, so that they
@@ -93,7 +100,7 @@ begin
   for f in
     with batch as materialized (
       select u.ord, u.key_hash, u.kind, u.partition_index, u.record_offset, u.issued, u.source, u.event_id,
-             u.cancelled, resent, case when resent then origin_of(u.event_id, u.issued)
+             u.cancelled, resent, case when resent then origin_of(u.source, u.event_id, u.issued)
                else array[p_partitions[u.partition_index].partition, u.record_offset, u.issued] end as origin
       from unnest(requests, verdicts) u,
         is_resent(u.event_id, p_partitions[u.partition_index].partition, u.record_offset) resent
@@ -105,7 +112,7 @@ begin
                   and (resent or first_value(partition_index) over w <> partition_index) as yields,
              first_value(issued) over w as last_issued,
              first_value(case when cancelled then source || '|' || event_id end) over w as last_cancellation
-      from batch window w as (partition by key_hash order by origin[3] desc, origin[2] desc, ord desc)
+      from batch window w as (partition by key_hash order by origin[3] desc, origin[2] desc, ord)
     )
     select b.ord, b.yields, b.last_issued,
            coalesce(l.source || '|' || l.event_id, case when b.yields then b.last_cancellation end,
@@ -253,7 +260,7 @@ begin
   loop
     continue when exists (select from later_record(r.key_hash, p_topic_id, p_partition, r."offset", r.issued))
       or is_resent(r.event_id, p_partition, r."offset")
-        and stored_after(r.key_hash, r.kind, origin_of(r.event_id, r.issued)) is not null;
+        and stored_after(r.key_hash, r.kind, origin_of(r.source, r.event_id, r.issued)) is not null;
     v_earlier := case when r.cancels then find_predecessor(r.key_hash, r.kind) end;
     if v_earlier.bytes is not null then
       perform cancel_locked(array[v_earlier.task], array['replaced by ' || r.source || '|' || r.event_id], 'REPLACED');
