@@ -3557,7 +3557,7 @@ function escapement.cancel_overtaken(p_partitions escapement.batch_partition[], 
   returns record
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 293875788857a8979291354a62aa46a2
+  body ec8d22ddf3d399d9d83163b6daf3336a
 comment Cancels the undecided records that a later one has overtaken. They lose their key, so that they
 replace nothing. A later replacement in this batch may yet be refused, so the record only yields to
 it. It locks the budgets, so that concurrent admissions see each other's records.
@@ -4113,7 +4113,7 @@ function escapement.defer_late_requests(p_partitions escapement.batch_partition[
   returns void
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 4ec5af3f2b4be880eee1301a4f9c4635
+  body 1f94a48b94339b7da86b8361226a3d97
 comment The last step of an admission. It defers the late requests, and lets the stored commands for
 accepted requests run. It comes after all waits for locks, because those can make a request late
 too.
@@ -5427,12 +5427,6 @@ grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 
-function escapement.is_cancellable(r escapement.request)
-  returns boolean
-  language sql, immutable, parallel safe
-  RETURN (((r).subject IS NOT NULL) OR (escapement.is_delayed((r).content_type) IS NOT TRUE))
-comment A delayed record without an id can't be cancelled through its partition.
-
 function escapement.is_configured(p_tenant text)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -5448,6 +5442,13 @@ function escapement.is_declared(s escapement.schedule)
   body b9e859c1fb2464bc485418efe93003c5
 comment Whether a running dispatcher declares a schedule. Null if that is unknown, because a dispatcher
 has the handler but reports no schedules, as in 0.3.0.
+
+function escapement.is_deferrable(r escapement.request)
+  returns boolean
+  language sql, immutable, parallel safe
+  RETURN ((((r).subject IS NOT NULL) AND ((r).source !~~ '%.later'::text)) OR (escapement.is_delayed((r).content_type) IS NOT TRUE))
+comment A delayed record without an id can't be cancelled through its partition. One of the topic "later" has
+only the bounded wait of R__record_sources.sql.
 
 function escapement.is_delayed(content_type text)
   returns boolean
@@ -5600,7 +5601,7 @@ function escapement.is_sent_after(p_one bigint[], p_other bigint[])
   returns boolean
   language sql, immutable, parallel safe
   RETURN CASE WHEN ((p_one)[1] = (p_other)[1]) THEN ((p_one)[2] > (p_other)[2]) WHEN ((p_one)[1] <> (p_other)[1]) THEN ((p_one)[3] > (p_other)[3]) ELSE (ROW((p_one)[3], (p_one)[2]) > ROW((p_other)[3], (p_other)[2])) END
-comment Compares two origins. The records of a producer's batch have one timestamp.
+comment Compares two origins. Within a partition the offsets decide, because timestamps can be equal.
 
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)
   returns boolean
@@ -6259,7 +6260,7 @@ function escapement.note_delayed_records(p_partitions escapement.batch_partition
   returns escapement.verdict[]
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2b1e0bce2e334fd6e2084d304813577e
+  body a3e37effec237bcd3b0dab33eaf1332b
 comment Runs when the tasks of a batch with delayed records are written. Remembers the records with ids, and
 returns the verdicts with the reasons for their receipts.
 
@@ -6355,9 +6356,10 @@ function escapement.origin_of(p_source text, p_event_id text, p_issued bigint)
   returns bigint[]
   language sql, stable, parallel safe
   BEGIN ATOMIC SELECT ARRAY[( SELECT (m.m[1])::bigint AS m FROM escapement.ingest_position WHERE (ingest_position.topic = substr(origin_of.p_source, 2)) HAVING (count(DISTINCT ingest_position.topic_id) = 1)), (m.m[2])::bigint, LEAST(((m.m[3])::bigint * 1000), origin_of.p_issued)] AS "array" FROM regexp_match( CASE WHEN escapement.is_delayed_record(origin_of.p_source, substr(origin_of.p_source, 2)) THEN origin_of.p_event_id ELSE NULL::text END, '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$'::text) m(m); END
-comment Where and when a record was first sent: its partition, offset and time. The time is taken from its id,
-because the reader raises the "issued" of an old record. A record of another source has only a time.
-The partition is null if the topic was created again, because its offsets then repeat.
+comment A record's origin: the array [partition, offset, timestamp] of its first sending, parsed from its id.
+p_issued can be later than that timestamp, because ingest moves an old one forward so that the record
+is not refused as too old. A record from SQL or a request has only p_issued. The partition is null if
+the topic was ever deleted and recreated: offsets then restart, and no longer show the order.
 
 function escapement.out_of_turn(p_requests escapement.enqueued[])
   returns bigint[]
@@ -6783,7 +6785,7 @@ function escapement.record_problems()
   set enable_sort=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3618fc139f70f03f05b0831ba7a8b218
+  body 5b26ea5fbdfd01e0906ae0be41424648
 comment The rows of problems() about records.
 
 function escapement.record_refusals(p_enqueued boolean, p_decision text[], p_reason text[], p_source text[], p_event_id text[], p_kind text[])
@@ -7773,7 +7775,7 @@ function escapement.stored_after(p_key uuid, p_kind text, p_origin bigint[])
   set enable_bitmapscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 09c9ab177864ec572afd9fe1c92f9697
+  body c784cc917047741681ea12395f1ed02a
 comment The identity of a stored record or cancellation of a key that was sent after p_origin; null if none is known.
 
 function escapement.stored_request(p_source text, p_id text, p_kind text)
@@ -7967,7 +7969,7 @@ function escapement.track_keyed_task()
   returns trigger
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body a3ab4683e448aabaabf47d12221e6bb5
+  body 801b75342612dd7baa6e7548da3a5972
 
 function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[] DEFAULT NULL::text[], p_effects bytea[] DEFAULT NULL::bytea[], p_message_ids text[] DEFAULT NULL::text[], p_retry_after_micros bigint[] DEFAULT NULL::bigint[], p_late text[] DEFAULT NULL::text[], p_late_details text[] DEFAULT NULL::text[], p_action text DEFAULT NULL::text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_release boolean DEFAULT true)
   returns TABLE(task_id bigint, state escapement.task_state, due_at timestamp with time zone, tenant text, slot smallint)

@@ -4,92 +4,25 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.escapement.ledger.admission.Admission;
-import io.escapement.ledger.admission.AdmissionBatch;
-import io.escapement.ledger.admission.CatchUpCalls;
 import io.escapement.ledger.admission.PositionAdvance;
-import io.escapement.ledger.admission.PositionAdvance.WhenFull;
-import io.escapement.ledger.admission.RecordEnvelope;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.outbox.OutboxEvent;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the ledger does with the records of a delayed topic that has two partitions. */
-class DelayedRecordsPostgresTest {
-  private static final String TOPIC = "own.later";
-
-  @RegisterExtension private final TestLedger db = TestLedger.reused();
-  @AutoClose private final OwnerSession sql = new OwnerSession(db);
-
-  private final CatchUpCalls catchUp = db.ingest().catchUp();
-  private final Instant start = Instant.now().minusSeconds(60).truncatedTo(ChronoUnit.MILLIS);
-  private final Map<Integer, Long> ends = new HashMap<>();
-  private final Map<Integer, Long> positions = new HashMap<>();
-  private UUID topicId = UUID.randomUUID();
-  private int sentSoFar;
-
-  /** Without a topic, it is a cancellation. Each is sent later than the one before. */
-  private record Sent(
-      int partition,
-      long offset,
-      Instant at,
-      String id,
-      String topic,
-      String value,
-      String eventId) {
-    Submission.Request request(int index) {
-      String json =
-          "{'topic': '%s', 'value': %s}".formatted(topic, value == null ? null : "'" + value + "'");
-      return new Submission.Request(
-          index,
-          offset,
-          "/" + TOPIC,
-          eventId,
-          "acme",
-          "kafka",
-          id,
-          at,
-          topic == null ? null : at.plusSeconds(30),
-          null,
-          null,
-          "application/vnd.escapement.delayed+json",
-          topic == null ? new byte[0] : json.replace('\'', '"').getBytes(UTF_8),
-          RecordEnvelope.EMPTY,
-          Map.of());
-    }
-  }
-
-  @BeforeEach
-  void defineChannel() {
-    sql.run("select define_kafka_channel('kafka', '{orders, mails}')");
-  }
-
-  @AfterEach
-  void audit() {
-    assertThat(sql.run("select detail from audit()")).isEmpty();
-  }
-
+/** How the ledger replaces, cancels, holds back and refuses delayed records. */
+class DelayedRecordsPostgresTest extends DelayedTopicFixture {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aDueRecordWithAnIdWaitsUntilEveryPartitionIsRead(boolean ingestReports) {
     admit(record(0, "a", "with id"), record(0, null, "without id"));
     Sent cancellation = cancellation(1, "a");
     if (!ingestReports) {
+      sql.run("delete from record_source");
       assertThat(claim())
           .as("the negative control")
           .containsExactlyInAnyOrder("with id", "without id");
@@ -103,7 +36,7 @@ class DelayedRecordsPostgresTest {
     assertThat(problem("RECORDS_WAITING"))
         .singleElement()
         .asString()
-        .contains("partition 1 of " + TOPIC, "5 minutes", "waiting records: 1");
+        .contains("partition 1 of " + source, "5 minutes", "waiting records: 1");
     assertThat(sql.run("select detail from history('/own.later', '0-0')").getLast())
         .contains("its cancellation");
 
@@ -165,6 +98,7 @@ class DelayedRecordsPostgresTest {
     Sent cancellation = cancellation(0, "a");
     admit(record(1, "a", "new"));
     admit(old, cancellation);
+    reportEnds();
 
     assertThat(claim()).containsExactly("new");
   }
@@ -185,6 +119,7 @@ class DelayedRecordsPostgresTest {
     admit(record(0, null, "no id"), record(0, "a", "1"), record(0, "a", "2"));
     admit(cancellation(0, "a"), cancellation(0, "a"));
     admit(record(0, "b", "sent"));
+    reportEnds();
     claim();
     admit(cancellation(0, "b"));
     sql.run(
@@ -240,6 +175,9 @@ class DelayedRecordsPostgresTest {
         .singleElement()
         .asString()
         .contains("refused records: 2");
+
+    sql.run("update refusal set at = at - interval '1 day' where event_id = '0-1'");
+    assertThat(problem("REFUSED")).singleElement().asString().contains("refused records: 1");
   }
 
   @Test
@@ -278,7 +216,10 @@ class DelayedRecordsPostgresTest {
     catchUp.readRecordsAhead(new PositionAdvance(key(0), 1L, 3), List.of(sent[2].request(0)));
     assertThat(reportEnds()).isTrue();
     assertThat(claim()).isEmpty();
-    assertThat(problem("RECORDS_WAITING")).singleElement().asString().contains("partition 0 of");
+    assertThat(problem("RECORDS_WAITING"))
+        .singleElement()
+        .asString()
+        .contains("partition 0 of", "make room");
 
     sql.run("select set_limits(p_max_tasks => 10)");
     admit(sent[1], sent[2]);
@@ -300,149 +241,34 @@ class DelayedRecordsPostgresTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"record, newer", "cancellation, ''", "nothing, resent"})
-  void aDeadLetterThatIsSentAgainReplacesNothingThatWasSentAfterItsOriginal(
-      String meanwhile, String survivor) {
-    switch (meanwhile) {
-      case "record" -> admit(record(0, "a", "newer"));
-      case "cancellation" -> admit(cancellation(0, "a"));
-      default -> admit(cancellation(0, "b"));
-    }
-    reportEnds();
-    admit(resent("resent", "7-7", start.minusSeconds(1)));
-    reportEnds();
-
-    assertThat(String.join("", claim())).isEqualTo(survivor);
-  }
-
-  /** The reader has raised the letter's time, as it does with one that is a week old. */
-  @ParameterizedTest
-  @CsvSource({"-1, stored", "1, resent"})
-  void anOldDeadLetterIsComparedByTheTimeOfItsOriginal(long millis, String survivor) {
-    admit(record(0, "a", "stored"));
-    reportEnds();
-    admit(resent("resent", "7-7-" + (start.toEpochMilli() + millis), start.plusSeconds(1)));
-    reportEnds();
-
-    assertThat(claim()).containsExactly(survivor);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"4, ''", "6, resent"})
-  void aDeadLetterIsComparedByItsOffsetWithTheRestOfItsProducersBatch(int offset, String survivor) {
-    ends.put(0, 5L);
-    admit(cancellation(0, "a"));
-    ends.put(0, 7L);
-    reportEnds();
-    admit(resent("resent", "0-" + offset + "-" + start.toEpochMilli(), start));
-    reportEnds();
-
-    assertThat(String.join("", claim())).isEqualTo(survivor);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void deadLettersThatAreSentAgainTogetherKeepTheOrderOfTheirOriginals(boolean inOrder) {
-    ends.put(0, 20L);
-    int first = inOrder ? 9 : 10;
-    int second = inOrder ? 10 : 9;
-    admit(
-        resent("offset " + first, "0-" + first + "-" + start.toEpochMilli(), start),
-        resent("offset " + second, "0-" + second + "-" + start.toEpochMilli(), start));
-    reportEnds();
-
-    assertThat(claim()).containsExactly("offset 10");
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aDeadLetterLosesAgainstACancellationThatWasNotFirstInItsKey(boolean behindAClaim) {
-    if (behindAClaim) {
-      admit(record(0, "a", "published"));
-      assertThat(claim()).hasSize(1);
-    }
-    Sent[] before = behindAClaim ? new Sent[0] : new Sent[] {cancellation(0, "a")};
-    Sent refused = send(0, "a", "forbidden", "refused");
-    admit(
-        Stream.concat(Stream.of(before), Stream.of(refused, cancellation(0, "a")))
-            .toArray(Sent[]::new));
-    sql.run(
-        "select observe(array[id], array[attempt], '{ACCEPTED}') from task where state = 'CLAIMED'");
-    reportEnds();
+  @CsvSource({"own.later, v", "own.delayed, ''"})
+  void aLateRecordWaitsForItsOwnPartitionFiveMinutesAtMostUnlessItIsOfTheOlderTopic(
+      String topic, String published) {
+    source = topic;
+    admit(record(0, "a", "v"));
+    record(0, null, "unread");
     assertThat(claim()).isEmpty();
 
-    admit(resent("resent", refused.eventId(), refused.at()));
-    reportEnds();
-    assertThat(claim()).isEmpty();
-
-    admit(record(0, "a", "new"));
-    reportEnds();
-    assertThat(claim()).containsExactly("new");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"50, 3, 1, resent", "3, 50, -1, stored", "3, 4, 0, resent", "4, 3, 0, stored"})
-  void aDeadLetterIsComparedByItsTimeIfTheTopicWasCreatedAgain(
-      long storedOffset, long offset, long millis, String survivor) {
-    ends.put(0, storedOffset);
-    admit(record(0, "a", "stored"));
-    reportEnds();
-    sql.run("delete from latest_record");
-    topicId = UUID.randomUUID();
-    positions.clear();
-    ends.put(0, 10L);
-
-    Instant sent = start.plusMillis(millis);
-    admit(resent("resent", "0-" + offset + "-" + sent.toEpochMilli(), sent));
-    reportEnds();
-
-    assertThat(claim()).containsExactly(survivor);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"fix", "2027-01-05", "0-0"})
-  void aDeadLetterLosesAgainstALaterRecordOfAnOperator(String id) {
-    ends.put(0, 5L);
     sql.run(
         """
-        select enqueue('/operator', '%s', 'kafka', '{"topic": "orders", "value": "corrected"}', 'acme',
-          p_subject => 'a')"""
-            .formatted(id));
-    db.ingest().decideEnqueued(null, false, 100);
-    admit(resent("resent", "0-4-" + start.toEpochMilli(), start));
-    reportEnds();
-
-    assertThat(claim()).containsExactly("corrected");
+        update task set (record_due, record_waits_since, due_at)
+          = (now() - interval '6 min', now() - interval '5 min', now())
+        where due_at is not null;
+        update intent set issued_at = issued_at - interval '1 hour'""");
+    assertThat(String.join("", claim())).isEqualTo(published);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"1800000000000000", "999999999999999999"})
-  void aDeadLetterLosesAgainstACancellationWithAnyTimestamp(String timestamp) {
-    ends.put(0, 7L);
-    admit(new Sent(0, 6, start.plusSeconds(1), "a", null, null, "0-6-" + timestamp));
-    reportEnds();
-    admit(resent("resent", "0-5-" + start.toEpochMilli(), start));
-    reportEnds();
-
-    assertThat(claim()).isEmpty();
-  }
-
-  /** The reader raises each old letter's time by its own clock. */
   @Test
-  void anOldDeadLetterThatIsSentTwiceStillWinsAgainstAnEarlierOne() {
-    ends.put(0, 20L);
-    String sent = "-" + start.toEpochMilli();
-    admit(
-        resent("later", "0-10" + sent, start.plusMillis(1)),
-        resent("earlier", "0-9" + sent, start.plusMillis(2)),
-        resent("later", "0-10" + sent, start.plusMillis(3)));
-    reportEnds();
+  void theOlderTopicDoesNotWaitForAnIngestThatNeverReports() {
+    source = "own.delayed";
+    admit(record(0, "a", "v"));
 
-    assertThat(claim()).containsExactly("later");
+    assertThat(claim()).containsExactly("v");
   }
 
   @Test
   void theTimersOfAnEarlierReleaseWaitToo() {
+    source = "own.delayed";
     admit(record(0, "a", "v"));
     sql.run("delete from record_source; delete from latest_record");
     sources();
@@ -461,99 +287,5 @@ class DelayedRecordsPostgresTest {
     sql.run("update record_source set read_until = read_until - interval '30 s'");
 
     assertThat(problem("RECORDS_WAITING")).singleElement().asString().contains("partition 1 of");
-  }
-
-  private Sent record(int partition, String id, String value) {
-    return send(partition, id, "orders", value);
-  }
-
-  private Sent cancellation(int partition, String id) {
-    return send(partition, id, null, null);
-  }
-
-  private Sent send(int partition, String id, String topic, String value) {
-    long offset = ends.merge(partition, 1L, Long::sum) - 1;
-    return new Sent(
-        partition,
-        offset,
-        start.plusMillis(sentSoFar++),
-        id,
-        topic,
-        value,
-        partition + "-" + offset);
-  }
-
-  /** A dead letter with the id "a". */
-  private Sent resent(String value, String original, Instant at) {
-    return new Sent(0, ends.merge(0, 1L, Long::sum) - 1, at, "a", "orders", value, original);
-  }
-
-  private PartitionKey key(int partition) {
-    return new PartitionKey(TOPIC, topicId, partition);
-  }
-
-  private void admit(Sent... records) {
-    List<Integer> partitions = Stream.of(records).map(Sent::partition).distinct().toList();
-    List<PositionAdvance> advances = new ArrayList<>();
-    for (int partition : partitions) {
-      long last =
-          Stream.of(records)
-              .filter(one -> one.partition() == partition)
-              .mapToLong(Sent::offset)
-              .max()
-              .orElseThrow();
-      advances.add(
-          new PositionAdvance(
-              key(partition),
-              positions.put(partition, last + 1),
-              last + 1,
-              null,
-              WhenFull.HOLD_FOR_LEDGER));
-    }
-    List<Submission> requests =
-        Stream.of(records)
-            .<Submission>map(one -> one.request(partitions.indexOf(one.partition())))
-            .toList();
-    Admission.Decided decided =
-        (Admission.Decided) db.ingest().admit(new AdmissionBatch(advances, requests));
-    decided
-        .held()
-        .forEach(held -> positions.put(partitions.get(held.positionIndex()), held.offset()));
-  }
-
-  private List<CatchUpCalls.RecordSource> sources() {
-    return catchUp.recordSources(List.of(TOPIC));
-  }
-
-  private boolean reportEnds() {
-    Map<PartitionKey, Long> byKey = new HashMap<>();
-    ends.forEach((partition, end) -> byKey.put(key(partition), end));
-    return catchUp.recordsRead(TOPIC, byKey, sources().getFirst().clock());
-  }
-
-  private List<String> claim() {
-    sql.run("select advance_keys(100)");
-    return sql.run(
-        "select convert_from(value, 'UTF8')::json ->> 'value' from claim_next(random()::text, 'default', 10)");
-  }
-
-  private List<String> states() {
-    return sql.run("select event_id || ' ' || state from requests order by 1");
-  }
-
-  private long task(String id) {
-    return sql.number("select task from requests where event_id = '" + id + "'");
-  }
-
-  private List<String> problem(String name) {
-    return sql.run(
-        "select detail || '; ' || next_step from problems() where problem = '" + name + "'");
-  }
-
-  private List<String> reasons() {
-    return db.events().stream()
-        .filter(OutboxEvent.Receipt.class::isInstance)
-        .map(event -> ((OutboxEvent.Receipt) event).reason())
-        .toList();
   }
 }

@@ -15,10 +15,11 @@ return due > issued
   -- The producer's clock is ahead, so the request's age is unknown.
   or issued > now + 1000000 and due <> issued and due < issued + 300000000;
 
--- A delayed record without an id can't be cancelled through its partition.
-create or replace function escapement.is_cancellable(r escapement.request) returns boolean
+-- A delayed record without an id can't be cancelled through its partition. One of the topic "later" has
+-- only the bounded wait of R__record_sources.sql.
+create or replace function escapement.is_deferrable(r escapement.request) returns boolean
 language sql immutable parallel safe
-return r.subject is not null or escapement.is_delayed(r.content_type) is not true;
+return r.subject is not null and r.source not like '%.later' or escapement.is_delayed(r.content_type) is not true;
 
 -- Defers scheduled tasks that the caller has locked. Each array has one element per task.
 create or replace function escapement.defer_tasks(p_tasks bigint[], p_topic_ids uuid[],
@@ -46,7 +47,7 @@ declare
   p batch_partition;
 begin
   foreach v_request in array p_requests loop
-    v_late := is_late(v_request.issued, v_request.due, c_now) and is_cancellable(v_request);
+    v_late := is_late(v_request.issued, v_request.due, c_now) and is_deferrable(v_request);
     exit when v_late;
   end loop;
   if v_late then
@@ -65,7 +66,7 @@ begin
       cross join lateral (
         select id, due_at from task
         where id >= i.first_task and id < i.first_task + i.task_count and state < 'DONE') t
-    where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) and is_cancellable(r) end
+    where case when p_decisions[r.ord] = 'accepted' then is_late(r.issued, r.due, c_now) and is_deferrable(r) end
     having count(*) > 0;
   end if;
 

@@ -73,7 +73,8 @@ begin
   end if;
   if new.state >= 'QUARANTINED' then
     if new.state >= 'DONE' and old.due_at is null then
-      -- The cancellation of a record stays like a former head, so that an older dead letter loses against it.
+      -- Keep the row of a record's cancellation, so that stored_after() can reject an older dead letter.
+      -- With a negative position and a head_since, it is neither a follower nor the latest head.
       if old.record_due is not null and old.bytes = 0 then
         update keyed_task set position = -position, head_since = now(), due_at = null, kind = null, waits_since = null
         where task_id = new.id and due_at is not null;

@@ -29,7 +29,7 @@ language sql stable set search_path = escapement, pg_temp set enable_sort = off 
            concat('if ingest runs and is not behind, end the open transaction there; to find it: kafka-transactions.sh',
            ' --bootstrap-server BROKER describe-producers --topic ', substr(s.source, 2), ' --partition ', coalesce(s.behind::text, 'N')) end
   from record_source s
-    -- A held partition counts as read, but a record still waits for its replacement there.
+    -- read_until passes a partition that waits for room, but a record whose replacement is in it still waits.
     cross join lateral (
       select min(partition) as held from ingest_position where topic = substr(s.source, 2) and held_since is not null) h
     cross join lateral (

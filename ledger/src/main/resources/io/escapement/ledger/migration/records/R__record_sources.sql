@@ -47,9 +47,10 @@ create or replace function escapement.is_resent(p_event_id text, p_partition int
 language sql stable parallel safe
 return not starts_with(p_event_id || '-', concat(p_partition, '-', p_offset, '-'));
 
--- Where and when a record was first sent: its partition, offset and time. The time is taken from its id,
--- because the reader raises the "issued" of an old record. A record of another source has only a time.
--- The partition is null if the topic was created again, because its offsets then repeat.
+-- A record's origin: the array [partition, offset, timestamp] of its first sending, parsed from its id.
+-- p_issued can be later than that timestamp, because ingest moves an old one forward so that the record
+-- is not refused as too old. A record from SQL or a request has only p_issued. The partition is null if
+-- the topic was ever deleted and recreated: offsets then restart, and no longer show the order.
 create or replace function escapement.origin_of(p_source text, p_event_id text, p_issued bigint) returns bigint[]
 language sql stable parallel safe
 begin atomic
@@ -61,7 +62,7 @@ begin atomic
     '^([0-9]{1,9})-([0-9]{1,18})(?:-([0-9]{1,15})|--1)?$') m;
 end;
 
--- Compares two origins. The records of a producer's batch have one timestamp.
+-- Compares two origins. Within a partition the offsets decide, because timestamps can be equal.
 create or replace function escapement.is_sent_after(p_one bigint[], p_other bigint[]) returns boolean
 language sql immutable parallel safe
 return case when p_one[1] = p_other[1] then p_one[2] > p_other[2]
@@ -78,7 +79,7 @@ begin
                 select (select intent_id from task where id = h.task_id)
                 from (select task_id from head_of(p_key)
                       union all
-                      -- See track_keyed_task().
+                      -- The latest cancellation that never became the head; see track_keyed_task().
                       (select task_id from keyed_task where key_hash = p_key and head_since is not null and position < 0
                        order by position limit 1)) h) k(id),
             lateral (select * from intent where id = k.id offset 0) i
@@ -131,7 +132,8 @@ begin
       v.reason := 'already ' || r.cancel_reason;
       v.key_hash := null;
     else
-      r.issued := least(r.issued, f.last_issued - 1); -- compare_with_predecessors() knows only this time
+      -- compare_with_predecessors() orders by "issued", so that must be earlier too.
+      r.issued := least(r.issued, f.last_issued - 1);
     end if;
     requests[f.ord] := r;
     verdicts[f.ord] := v;
@@ -226,8 +228,10 @@ begin
         seen_at = excluded.seen_at
     returning source
   )
-  insert into record_source (source)
-  select distinct source from noted n where not exists (select from record_source s where s.source = n.source)
+  -- "delayed" may be read by an earlier release, which never reports how far it has read.
+  insert into record_source (source, read_until)
+  select distinct source, case when source like '%.later' then timestamptz 'epoch' end
+  from noted n where not exists (select from record_source s where s.source = n.source)
   on conflict do nothing;
   if v_retargeted is not null then
     update record_source set retargeted = v_retargeted, retargeted_at = now() where source = v_source;
