@@ -5600,7 +5600,7 @@ restricted, and readers are not restricted for reading.
 function escapement.is_sent_after(p_one bigint[], p_other bigint[])
   returns boolean
   language sql, immutable, parallel safe
-  RETURN CASE WHEN ((p_one)[1] = (p_other)[1]) THEN ((p_one)[2] > (p_other)[2]) WHEN ((p_one)[1] <> (p_other)[1]) THEN ((p_one)[3] > (p_other)[3]) ELSE (ROW((p_one)[3], (p_one)[2]) > ROW((p_other)[3], (p_other)[2])) END
+  RETURN CASE WHEN ((p_one)[1] = (p_other)[1]) THEN ((p_one)[2] > (p_other)[2]) ELSE (ROW((p_one)[3], (p_one)[2]) > ROW((p_other)[3], (p_other)[2])) END
 comment Compares two origins. Within a partition the offsets decide, because timestamps can be equal.
 
 function escapement.is_stale(s escapement.schedule, now timestamp with time zone)

@@ -63,14 +63,13 @@ class ResentRecordsPostgresTest extends DelayedTopicFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void deadLettersThatAreSentAgainTogetherKeepTheOrderOfTheirOriginals(boolean inOrder) {
+  @ValueSource(strings = {"8 9 10", "10 9 8", "8 10 9"})
+  void deadLettersThatAreSentAgainTogetherKeepTheOrderOfTheirOriginals(String offsets) {
     ends.put(0, 20L);
-    int first = inOrder ? 9 : 10;
-    int second = inOrder ? 10 : 9;
     admit(
-        resent("offset " + first, "0-" + first + "-" + start.toEpochMilli(), start),
-        resent("offset " + second, "0-" + second + "-" + start.toEpochMilli(), start));
+        Stream.of(offsets.split(" "))
+            .map(n -> resent("offset " + n, "0-" + n + "-" + start.toEpochMilli(), start))
+            .toArray(Sent[]::new));
     reportEnds();
 
     assertThat(claim()).containsExactly("offset 10");
@@ -84,11 +83,9 @@ class ResentRecordsPostgresTest extends DelayedTopicFixture {
       reportEnds();
       assertThat(claim()).hasSize(1);
     }
-    Sent[] before = behindAClaim ? new Sent[0] : new Sent[] {cancellation(0, "a")};
+    Sent earlier = cancellation(0, "a");
     Sent refused = send(0, "a", "forbidden", "refused");
-    admit(
-        Stream.concat(Stream.of(before), Stream.of(refused, cancellation(0, "a")))
-            .toArray(Sent[]::new));
+    admit(earlier, refused, cancellation(0, "a"));
     sql.run(
         "select observe(array[id], array[attempt], '{ACCEPTED}') from task where state = 'CLAIMED'");
     reportEnds();
@@ -189,6 +186,25 @@ class ResentRecordsPostgresTest extends DelayedTopicFixture {
     reportEnds();
 
     assertThat(claim()).containsExactly(survivor);
+  }
+
+  @Test
+  void ofTheFollowersThatEndOnlyTheCancellationsOfRecordsAreRemembered() {
+    admit(record(0, "a", "published"));
+    reportEnds();
+    assertThat(claim()).hasSize(1);
+    admit(record(0, "a", "replaced"));
+    admit(cancellation(0, "a"));
+    sql.run(
+        """
+        select declare_kind('/shop', 'job', 'default', p_key_mode => 'ORDERED');
+        select enqueue('/shop', 'j' || n, 'job', '', 'acme', p_subject => 'k') from generate_series(1, 2) n""");
+    db.ingest().decideEnqueued(null, false, 100);
+    sql.run("select cancel('/shop', 'j2')");
+
+    assertThat(states()).contains("0-1 CANCELLED", "j2 CANCELLED");
+    assertThat(sql.run("select task_id from keyed_task where position < 0"))
+        .containsExactly(String.valueOf(task("0-2")));
   }
 
   /** A dead letter with the id "a". */

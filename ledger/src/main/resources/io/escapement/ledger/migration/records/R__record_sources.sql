@@ -66,7 +66,6 @@ end;
 create or replace function escapement.is_sent_after(p_one bigint[], p_other bigint[]) returns boolean
 language sql immutable parallel safe
 return case when p_one[1] = p_other[1] then p_one[2] > p_other[2]
-            when p_one[1] <> p_other[1] then p_one[3] > p_other[3]
             else (p_one[3], p_one[2]) > (p_other[3], p_other[2]) end;
 
 -- The identity of a stored record or cancellation of a key that was sent after p_origin; null if none is known.
