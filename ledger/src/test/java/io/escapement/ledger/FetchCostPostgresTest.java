@@ -22,16 +22,22 @@ class FetchCostPostgresTest {
   private static final String FETCH = "select count(*) from worker_fetch('w', 'default', %d)";
 
   enum Passed {
-    TENANTS_WITHOUT_A_TOKEN(100),
-    RUNNING_TASKS(800),
-    ENDED_TASKS_THAT_A_SNAPSHOT_KEEPS(2_000),
-    LOCKED_TASKS(500),
-    EXPIRED_TASKS(3_000);
+    /** More than the 128 lanes of a worker's longest step. */
+    TENANTS_WITHOUT_A_TOKEN(200, false),
+    /** A search passes their old index entries while any test has an open transaction. */
+    RUNNING_TASKS(800, true),
+    ENDED_TASKS_THAT_A_SNAPSHOT_KEEPS(2_000, true),
+    LOCKED_TASKS(500, true),
+    EXPIRED_TASKS(3_000, true);
 
     final int size;
 
-    Passed(int size) {
+    /** Whether a search may read all these tasks, so that fetches stay cheap by postponing it. */
+    final boolean postponesSearches;
+
+    Passed(int size, boolean postponesSearches) {
       this.size = size;
+      this.postponesSearches = postponesSearches;
     }
   }
 
@@ -57,6 +63,7 @@ class FetchCostPostgresTest {
       prepare(passed, size, new ClaimSession(null, sql), sql, other);
       List<Long> buffers = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
+        pinCursor(sql, passed.postponesSearches);
         String plan =
             sql.run("explain (analyze, buffers, timing off, format json) " + FETCH.formatted(8))
                 .getFirst();
@@ -72,6 +79,18 @@ class FetchCostPostgresTest {
       other.rollback();
       return buffers.stream().sorted().toList().get(1);
     }
+  }
+
+  /**
+   * Makes the next fetch independent of the time since the last one. Its search takes the longest
+   * step, from the first lane on, unless it is postponed and may stay so.
+   */
+  private static void pinCursor(OwnerSession sql, boolean staysPostponed) {
+    sql.run(
+        """
+        update worker_cursor set cursor.rewound_at = now() - interval '1 minute', cursor.walked_to = null,
+          cursor.rewind_at = case when %b and (cursor).rewind_at > stored_at then now() + interval '1 hour' end"""
+            .formatted(staysPostponed));
   }
 
   private static void prepare(

@@ -99,11 +99,12 @@ class LimitPlanPostgresTest {
   void aClaimReadsOnlyTheLimitsOfItsLanes() {
     limitTenants(1, 500);
     assertThat(sql.rowsRead("select claim_next('w', 'empty', 1)", "limit_use")).isZero();
-    // Claims read the limit of each lane that they store, and find more lanes after a pause. So
-    // these walk over all lanes first.
-    String claim = "select claim_next('w', 'default', 1, p_resume => true)";
-    sql.run((claim + ";").repeat(500 / LANES_OF_A_CURSOR + 2));
-    assertThat(sql.rowsRead(claim, "limit_use")).isLessThan(4 * LANES_OF_A_CURSOR);
+    // The first claim stores the lanes, and reads the limit of each. It takes no task and passes on
+    // no cursor, so that the next claim does not depend on the time between them.
+    sql.run("select claim_next('w', 'default', 0)");
+    String claim = "select claim_next('w', 'default', 1)";
+    // It reads the limit of each of its lanes four times.
+    assertThat(sql.rowsRead(claim, "limit_use")).isLessThan(5 * LANES_OF_A_CURSOR);
   }
 
   /** A claim is quadratic if it unpacks an array of all its tasks for each limit. */
