@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
@@ -50,6 +51,22 @@ class FetchCostPostgresTest {
         "{}: {} buffers beside {}, {} beside ten times as many", passed, small, passed.size, large);
     // Until a vacuum, the index keeps a page for about 150 tasks that no longer wait.
     assertThat(large).isLessThan(2 * small + passed.size / 10);
+  }
+
+  /** The test above can't show this, because it extends each postponement. */
+  @Test
+  void eachLockedTaskPostponesTheNextSearchByHalfAMillisecond() throws SQLException {
+    try (TestLedger db = TestLedger.create();
+        OwnerSession sql = new OwnerSession(db);
+        Connection other = db.connection()) {
+      other.setAutoCommit(false);
+      prepare(Passed.LOCKED_TASKS, 5_000, new ClaimSession(null, sql), sql, other);
+      String millis =
+          "select to_micros((cursor).rewind_at) / 1000 - to_micros((cursor).rewound_at) / 1000 from worker_cursor";
+
+      assertThat(sql.number(millis)).isGreaterThan(2_400);
+      other.rollback();
+    }
   }
 
   /** The median of three fetches, because now and then one passes over everything again. */

@@ -99,8 +99,8 @@ class LimitPlanPostgresTest {
   void aClaimReadsOnlyTheLimitsOfItsLanes() {
     limitTenants(1, 500);
     assertThat(sql.rowsRead("select claim_next('w', 'empty', 1)", "limit_use")).isZero();
-    // The first claim stores the lanes, and reads the limit of each. It takes no task and passes on
-    // no cursor, so that the next claim does not depend on the time between them.
+    // The first claim stores the lanes, and reads the limit of each. It takes no task and keeps no
+    // cursor. Otherwise the measured claim would read more on a slow machine.
     sql.run("select claim_next('w', 'default', 0)");
     String claim = "select claim_next('w', 'default', 1)";
     // It reads the limit of each of its lanes four times.
