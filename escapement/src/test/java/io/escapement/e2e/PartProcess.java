@@ -8,6 +8,7 @@ import io.escapement.e2e.Distribution.Started;
 import io.escapement.ledger.AwaitDefaults;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** A part that runs as a process of its own until it is stopped or killed. */
 final class PartProcess implements AutoCloseable {
@@ -29,6 +30,9 @@ final class PartProcess implements AutoCloseable {
       assertThat(part.started.process().isAlive()).as(part.started.read().toString()).isTrue();
       up = true;
       return part;
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          String.join(" ", arguments) + " is not ready; it said: " + part.started.read(), e);
     } finally {
       if (!up) {
         part.close();
