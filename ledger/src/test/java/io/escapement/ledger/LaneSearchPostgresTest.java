@@ -114,9 +114,9 @@ class LaneSearchPostgresTest {
       other.rollback();
     }
     claims.change("'rewind_at', null");
-    claims.search(1);
+    List<ClaimedTask> searched = claims.search(1); // it may be the lane's turn already
     assertThat(sql.number("select count(*) from stored_lane where tenant = 't1'")).isOne();
-    assertThat(List.of(claims.next(60), claims.next(60)))
+    assertThat(List.of(searched, claims.next(60), claims.next(60)))
         .flatMap(got -> got.stream().map(ClaimedTask::task).toList())
         .contains(tasks.getFirst());
   }
