@@ -272,7 +272,10 @@ class KindOwnersPostgresTest {
           List.of(
               "claim_next('w', 'shop', 2)",
               "claim_next('empty', 'shop', 2)",
-              "worker_fetch('w', 'shop')",
+              // A worker's first fetch always reports it, and a report names each of its kinds.
+              "worker_fetch(gen_random_uuid()::text, 'shop', 1, '{own1}')",
+              // A fetch of all kinds, without a report.
+              "internal_worker_tasks('w', 'shop', 1, null)",
               "internal_timers('shop', '{0}', null, null, '-infinity', now(), 1)",
               "horizon('shop', '{0}', null, now(), 1)",
               "lanes_of($)",
