@@ -112,7 +112,8 @@ class SameScenariosPostgresTest {
               select count(*) = 3 and not exists (
                 select from run a, run b
                 where a.number = 3 and b.number = 3 and a.nth < b.nth and a.finished_at > b.claimed_at)
-              from run where number = 3"""),
+              from run where number = 3""",
+              "KIND_FAILS work"),
           new Scenario(
               "a failing kind",
               "select define_kind('work', p_backoff_base => '1 hour', p_backoff_cap => '1 hour'), add_tasks('fail', 30), add_tasks('a', 2)",

@@ -261,6 +261,8 @@ class UpEndToEndTest {
   @Test
   @Order(7)
   void itKeepsItsDirectoryToItselfUntilItIsStopped() throws Exception {
+    // Without the first process, the second would never end.
+    assertThat(afterKill).as("the process of the earlier steps").isNotNull();
     Result second =
         escapement.run("up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");
     assertThat(second.exit()).isEqualTo(1);
