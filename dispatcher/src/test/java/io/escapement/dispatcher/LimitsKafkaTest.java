@@ -78,8 +78,8 @@ class LimitsKafkaTest {
     permits.release(3 * ROOM);
     awaitDone("slow", 3 * ROOM);
     assertThat(most("slow")).isEqualTo(2);
-    assertThat(fixture.db.number("select count(*) from escapement.attempt"))
-        .isEqualTo(3 * ROOM + 100);
+    assertThat(fixture.db.number("select sum(attempt) from escapement.task where kind = 'slow'"))
+        .isEqualTo(3 * ROOM);
   }
 
   /** The control: without a limit more run at once, and the slow ones are in the others' way. */

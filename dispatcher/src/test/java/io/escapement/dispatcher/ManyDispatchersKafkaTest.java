@@ -52,7 +52,11 @@ class ManyDispatchersKafkaTest {
         300, i -> request("n" + i).dueAt(start.plusMillis(500 + i * 10L)).value("v" + i));
     fixture.awaitState("DONE", 300);
 
-    assertThat(fixture.db.number("select count(*) from escapement.attempt")).isEqualTo(300);
+    // A task that waits a second for a thread is released.
+    assertThat(
+            fixture.db.number(
+                "select count(*) from escapement.attempt where outcome <> 'RELEASED'"))
+        .isEqualTo(300);
     assertThat(
             fixture.db.number(
                 "select count(*) from escapement.effect e join escapement.intent i"

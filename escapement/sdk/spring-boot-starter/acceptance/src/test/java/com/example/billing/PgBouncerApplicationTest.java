@@ -29,6 +29,14 @@ class PgBouncerApplicationTest {
         current_setting('statement_timeout'), current_setting('lock_timeout'),
         current_setting('idle_in_transaction_session_timeout'))""";
 
+  /** A task that waits a second for a thread is released, without a detail. */
+  private static final String FAILURES =
+      """
+      select concat_ws(' ', a.outcome, a.detail)
+      from escapement.attempt a join escapement.task t on t.id = a.task_id
+      where t.kind = 'pooled.bill' and a.outcome <> 'COMPLETED'
+        and (a.outcome <> 'RELEASED' or a.detail is not null)""";
+
   @TaskKind("pooled.bill")
   record Bill(long id) {}
 
@@ -48,7 +56,7 @@ class PgBouncerApplicationTest {
   }
 
   @Test
-  void eachTaskIsDoneInOneAttemptAndTheApplicationKeepsItsSessions() {
+  void eachTaskIsDoneWithoutAFailureAndTheApplicationKeepsItsSessions() {
     LedgerConfig direct = LedgerConfig.of(Servers.url(), "shop", "shop");
     try (TestPgBouncer bouncer =
         TestPgBouncer.inFrontOf(direct).set("default_pool_size", "3").start()) {
@@ -72,9 +80,10 @@ class PgBouncerApplicationTest {
         }
         for (long id : ids) {
           assertThat(session.query(String.class).single()).isEqualTo("shop read committed 0 0 0");
-          assertThat(awaitState(tasks, Bill.class, id, DONE).attempts()).isOne();
+          awaitState(tasks, Bill.class, id, DONE);
           assertThat(feesOf(id)).isOne();
         }
+        assertThat(Servers.admin.sql(FAILURES).query(String.class).list()).isEmpty();
         assertThat(bouncer.log()).doesNotContain("WARNING");
       }
     }
