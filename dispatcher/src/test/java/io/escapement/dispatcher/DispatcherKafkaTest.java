@@ -62,7 +62,7 @@ class DispatcherKafkaTest {
     await().until(() -> one.stats().slots() == 128 && two.stats().slots() == 128);
     fixture.submit(400, i -> request("n" + i));
     fixture.awaitState("DONE", 400);
-    // A task that waits a second for a thread is released.
+    // On a busy machine, a dispatcher hands some tasks back unstarted. Those attempts are RELEASED.
     assertThat(db.number("select count(*) from escapement.attempt where outcome <> 'RELEASED'"))
         .isEqualTo(400);
     assertThat(one.stats().done()).isPositive();

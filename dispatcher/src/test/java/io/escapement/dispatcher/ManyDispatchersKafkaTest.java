@@ -52,7 +52,7 @@ class ManyDispatchersKafkaTest {
         300, i -> request("n" + i).dueAt(start.plusMillis(500 + i * 10L)).value("v" + i));
     fixture.awaitState("DONE", 300);
 
-    // A task that waits a second for a thread is released.
+    // On a busy machine, a dispatcher hands some tasks back unstarted. Those attempts are RELEASED.
     assertThat(
             fixture.db.number(
                 "select count(*) from escapement.attempt where outcome <> 'RELEASED'"))

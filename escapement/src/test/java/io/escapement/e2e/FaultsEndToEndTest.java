@@ -249,7 +249,7 @@ class FaultsEndToEndTest {
     provider.hangsUp = true;
     send("lost", "mail.send", 2);
     pipeline.awaitNumber("select count(*) from escapement.needs_review", 2);
-    // With the failures of an earlier test, KIND_FAILS would come first.
+    // Otherwise status would list an earlier test's failures above the parked calls.
     forgetFailures();
     says(3, "2 calls of channel mail may or may not have been accepted", "escapement settle");
     provider.hangsUp = false;

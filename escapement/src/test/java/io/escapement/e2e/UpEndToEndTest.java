@@ -261,7 +261,7 @@ class UpEndToEndTest {
   @Test
   @Order(7)
   void itKeepsItsDirectoryToItselfUntilItIsStopped() throws Exception {
-    // Without the first process, the second would never end.
+    // If an earlier step has failed, the directory is free, and this up would run for ever.
     assertThat(afterKill).as("the process of the earlier steps").isNotNull();
     Result second =
         escapement.run("up", "--data-dir=data", "--up-postgres-port=0", "--up-kafka-port=0");

@@ -272,7 +272,8 @@ class KindOwnersPostgresTest {
           List.of(
               "claim_next('w', 'shop', 2)",
               "claim_next('empty', 'shop', 2)",
-              // A worker's first fetch always reports it, and a report names each of its kinds.
+              // A fetch also reports its worker to status, but only every two seconds. With a new
+              // name it always does. The report lists the worker's kinds, so it has only one.
               "worker_fetch(gen_random_uuid()::text, 'shop', 1, '{own1}')",
               // A fetch of all kinds, without a report.
               "internal_worker_tasks('w', 'shop', 1, null)",

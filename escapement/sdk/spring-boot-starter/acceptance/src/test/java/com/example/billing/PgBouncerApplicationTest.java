@@ -29,7 +29,7 @@ class PgBouncerApplicationTest {
         current_setting('statement_timeout'), current_setting('lock_timeout'),
         current_setting('idle_in_transaction_session_timeout'))""";
 
-  /** A task that waits a second for a thread is released, without a detail. */
+  /** Leaves out the tasks that a busy dispatcher has handed back unstarted. */
   private static final String FAILURES =
       """
       select concat_ws(' ', a.outcome, a.detail)
