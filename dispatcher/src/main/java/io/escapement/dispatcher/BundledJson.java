@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
+import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,28 @@ public final class BundledJson {
     return MAPPER.writeValueAsBytes(value);
   }
 
+  /** {@code withZones} adds the region to each {@code ZonedDateTime}. */
+  public static byte[] write(Object value, boolean withZones) throws IOException {
+    return withZones
+        ? MAPPER
+            .writer()
+            .with(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+            .writeValueAsBytes(value)
+        : write(value);
+  }
+
   public static <T> @Nullable T read(byte[] json, Class<T> type) throws IOException {
     return MAPPER.readValue(json, type);
+  }
+
+  /** Without {@code withZones}, times are converted to UTC. */
+  public static @Nullable Object read(byte[] json, Type type, boolean withZones)
+      throws IOException {
+    ObjectReader reader = MAPPER.readerFor(MAPPER.constructType(type));
+    return (withZones
+            ? reader.without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+            : reader)
+        .readValue(json);
   }
 
   /** Ignores white space and the order of members. */

@@ -8,6 +8,7 @@ import io.escapement.dispatcher.execution.Completer;
 import io.escapement.dispatcher.execution.Counters;
 import io.escapement.dispatcher.execution.Finisher;
 import io.escapement.dispatcher.execution.HandlerPool;
+import io.escapement.dispatcher.execution.Interceptors;
 import io.escapement.dispatcher.execution.QueueDriver;
 import io.escapement.dispatcher.execution.Renewer;
 import io.escapement.dispatcher.execution.SuspectTurns;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -75,8 +77,10 @@ public final class Dispatcher implements AutoCloseable {
   private final Renewer renewer;
   private final UnservedWatch unserved;
   private final Throttle throttle;
-  private final List<QueueDriver> drivers = new ArrayList<>();
-  private final List<Loop> driverLoops = new ArrayList<>();
+  private final DispatcherOptions options;
+  private final List<String> queues;
+  private final QueueDrivers queueDrivers;
+  private final List<QueueDriver> drivers;
   private final HintSource hints;
   private final List<Loop> workLoops = new ArrayList<>();
   private final WorkFilter work;
@@ -88,6 +92,7 @@ public final class Dispatcher implements AutoCloseable {
       DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
+      DispatcherOptions options,
       List<ChannelDefinition> definitions,
       HintSource hints,
       LongSupplier nanoClock) {
@@ -96,6 +101,8 @@ public final class Dispatcher implements AutoCloseable {
     this.ledger = ledger;
     this.channels = channels;
     this.hints = hints;
+    this.options = options;
+    this.queues = new CopyOnWriteArrayList<>(config.queues());
     // Short, because every lease and attempt stores it.
     String process =
         "%s/%016x"
@@ -114,23 +121,38 @@ public final class Dispatcher implements AutoCloseable {
     servedChannels.addAll(transactionalChannels);
     servedChannels.addAll(channels.names());
     this.work = new WorkFilter(handlers.kinds(), servedChannels);
-    this.unserved = new UnservedWatch(ledger, config.queues(), work);
+    this.unserved = new UnservedWatch(ledger, queues, work);
     unserved.checkDefinitions(
+        options.renamed().keySet(),
         transactionalChannels,
         name -> channels.names().contains(name) || kafka.names().contains(name));
     this.meters = new Meters(ledger.meterRegistry());
     this.counters = new Counters(meters);
     this.loops = new Loops(nanoClock);
     GrantWatch grants =
-        new GrantWatch(ledger, config.ledger().user(), handlers.kinds(), channels.names());
+        new GrantWatch(
+            ledger,
+            config.ledger().user(),
+            handlers.kinds(),
+            options.renamed().keySet(),
+            channels.names());
     this.condition = new Condition(ledger, loops, hints, grants, counters, nanoClock);
     this.breakers = new Breakers(config.outages(), nanoClock);
     Finisher finisher = new Finisher(ledger, config.sweep(), this::promoted, nanoClock);
     this.completer = new Completer(ledger, counters, finisher, config.completionBatch(), nanoClock);
-    this.calls = new ChannelCalls(channels::get, breakers, ledger, completer, counters, nanoClock);
+    Interceptors interceptors = new Interceptors(options.interceptors());
+    this.calls =
+        new ChannelCalls(
+            channels::get, interceptors, breakers, ledger, completer, counters, nanoClock);
     this.pool =
         new HandlerPool(
-            handlers::forKind, ledger, completer, counters, config.threads(), nanoClock);
+            handlers::forKind,
+            interceptors,
+            ledger,
+            completer,
+            counters,
+            config.threads(),
+            nanoClock);
     this.renewer = new Renewer(ledger, pool, counters, nanoClock);
     this.throttle =
         new Throttle(
@@ -151,29 +173,14 @@ public final class Dispatcher implements AutoCloseable {
             completer,
             new SuspectTurns(),
             counters);
-    // Each queue has its share, so that one queue's backlog does not delay the others.
-    int queues = config.queues().size();
-    for (String queue : config.queues()) {
-      drivers.add(
-          new QueueDriver(
-              queue,
-              process,
-              shared,
-              config.finderSettings(),
-              Math.max(1, config.concurrency() / queues),
-              Math.max(1, config.threads() / queues),
-              nanoClock));
-    }
-    if (drivers.size() > 1) {
-      // Another queue may wait for the same limit.
-      throttle.onRelease(() -> drivers.forEach(driver -> driver.mailbox().wakeUp()));
-    }
+    this.queueDrivers = new QueueDrivers(config, process, shared, hints, loops, meters, nanoClock);
+    this.drivers = queueDrivers.all();
     if (publishes) {
       serveKafkaChannels();
     }
     startLoops(grants, finisher);
     this.reporter = ProcessReporter.start(loops, ledger, "dispatcher", this::report);
-    DispatcherMeters.register(meters, this::stats, drivers, counters);
+    DispatcherMeters.register(meters, this::stats, counters);
     DispatcherMeters.registerOutages(meters, breakers, channels.names());
     DispatcherMeters.registerThreads(meters, pool, config.threads());
   }
@@ -196,7 +203,7 @@ public final class Dispatcher implements AutoCloseable {
     LongSupplier nanoClock = System::nanoTime;
     DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
     HintSource hints = new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock);
-    return start(config, ledger, handlers, channels, hints, nanoClock);
+    return start(config, ledger, handlers, channels, DispatcherOptions.NONE, hints, nanoClock);
   }
 
   static Dispatcher start(
@@ -204,12 +211,21 @@ public final class Dispatcher implements AutoCloseable {
       DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
+      DispatcherOptions options,
       HintSource hints,
       LongSupplier nanoClock) {
     try {
       List<ChannelDefinition> definitions = ledger.channels();
       channels.requireContracts(definitions);
-      return new Dispatcher(config, ledger, handlers, channels, definitions, hints, nanoClock);
+      return new Dispatcher(
+          config,
+          ledger,
+          handlers.withFormerNames(options.renamed()),
+          channels,
+          options,
+          definitions,
+          hints,
+          nanoClock);
     } catch (RuntimeException e) {
       ledger.close();
       throw e;
@@ -226,19 +242,24 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.repeat("escapement-deltas", config.sweep(), ledger::applyDeltas));
     workLoops.add(loops.start("escapement-unserved", unserved::runOnce));
     workLoops.add(loops.start("escapement-grants", grants::runOnce));
-    workLoops.add(loops.startAfter(config.sweep(), "escapement-kafka-channels", this::discover));
-    for (QueueDriver driver : drivers) {
-      driverLoops.add(
-          loops.repeat(Condition.DRIVER + driver.queue(), Duration.ZERO, driver::runOnce));
-      hints.serve(driver.queue(), driver.mailbox(), loops);
-    }
+    workLoops.add(loops.startAfter(config.sweep(), "escapement-discovery", this::discover));
+    queueDrivers.add(config.queues());
   }
 
-  /**
-   * Picks up Kafka channels that were defined since the start. They need no code and no restart.
-   */
+  /** Picks up the queues of moved kinds, and Kafka channels that were defined since the start. */
   private Duration discover() {
-    if (kafka.discover(config.queues())) {
+    List<String> further =
+        options.followedQueues().get().stream()
+            .distinct()
+            .filter(queue -> !queues.contains(queue))
+            .toList();
+    if (!further.isEmpty()) {
+      LOG.info("also serving the queues {}", further);
+      queues.addAll(further);
+      ledger.resize(Math.max(config.ledger().poolSize(), config.connectionsFor(queues.size())));
+      queueDrivers.add(further);
+    }
+    if (kafka.discover(queues)) {
       serveKafkaChannels();
       drivers.forEach(driver -> driver.mailbox().reload());
     }
@@ -294,7 +315,7 @@ public final class Dispatcher implements AutoCloseable {
    * {@link DispatcherStats#troubles} has its error.
    */
   public boolean hasBrokenLoop() {
-    return Stream.of(driverLoops, hints.loops(), workLoops)
+    return Stream.of(queueDrivers.loops(), hints.loops(), workLoops)
         .flatMap(Collection::stream)
         .anyMatch(loop -> loop.failuresInRow() >= FAILURES_UNTIL_BROKEN);
   }
@@ -304,7 +325,7 @@ public final class Dispatcher implements AutoCloseable {
     return new ProcessReport(
         state(),
         sum(drivers, driver -> driver.sizes().slots()),
-        config.queues(),
+        List.copyOf(queues),
         List.copyOf(Objects.requireNonNull(work.kinds())),
         List.copyOf(Objects.requireNonNull(work.channels())),
         Stream.concat(
@@ -353,8 +374,8 @@ public final class Dispatcher implements AutoCloseable {
   @Override
   public void close() {
     stopping = true;
-    drivers.forEach(QueueDriver::stopClaiming);
-    close(driverLoops);
+    queueDrivers.stopClaiming();
+    close(queueDrivers.loops());
     if (!ledger.isUnreachable()) {
       drivers.forEach(Dispatcher::recoverLostClaim);
     }

@@ -69,7 +69,7 @@ public record DispatcherConfig(
         knownLimit >= concurrency,
         "dispatcher.known-limit is %s; it must be at least dispatcher.concurrency, which is %s"
             .formatted(knownLimit, concurrency));
-    int connections = threads + queues.size() + 2;
+    int connections = connections(threads, queues.size());
     require(
         ledger.poolSize() >= connections,
         "ledger.pool is %s; it must be at least %s: dispatcher.threads, the queues and two more"
@@ -94,6 +94,14 @@ public record DispatcherConfig(
   public String toString() {
     return "DispatcherConfig[ledger=%s, kafka=%s, topics=%s, queues=%s]"
         .formatted(ledger, kafka.keySet(), topics, queues);
+  }
+
+  private static int connections(int threads, int queues) {
+    return threads + queues + 2;
+  }
+
+  int connectionsFor(int queueCount) {
+    return connections(threads, queueCount);
   }
 
   TaskFinder.Settings finderSettings() {

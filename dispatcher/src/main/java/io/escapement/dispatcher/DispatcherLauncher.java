@@ -3,6 +3,7 @@ package io.escapement.dispatcher;
 import io.escapement.dispatcher.discovery.KafkaHints;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Not in {@link Dispatcher}, whose methods are public API. */
@@ -12,18 +13,19 @@ public final class DispatcherLauncher {
   /**
    * Starts a dispatcher on an open ledger. The dispatcher closes the ledger when it stops.
    *
-   * @param kafkaCheck null unless Kafka did not answer at the start. The dispatcher then runs tasks
-   *     without Kafka, and joins its consumer groups when this check returns true
+   * @param kafkaChecks gives null for a queue whose topic has been checked. The dispatcher runs the
+   *     tasks of another without Kafka, and joins its consumer group when its check returns true
    */
   public static Dispatcher start(
       DispatcherConfig config,
       DispatchLedger ledger,
       Handlers handlers,
       Channels channels,
-      @Nullable BooleanSupplier kafkaCheck) {
+      DispatcherOptions options,
+      Function<String, @Nullable BooleanSupplier> kafkaChecks) {
     ledger.resize(config.ledger().poolSize());
     KafkaHints hints =
-        new KafkaHints(config.kafka(), config.topics(), ledger, kafkaCheck, System::nanoTime);
-    return Dispatcher.start(config, ledger, handlers, channels, hints, System::nanoTime);
+        new KafkaHints(config.kafka(), config.topics(), ledger, kafkaChecks, System::nanoTime);
+    return Dispatcher.start(config, ledger, handlers, channels, options, hints, System::nanoTime);
   }
 }

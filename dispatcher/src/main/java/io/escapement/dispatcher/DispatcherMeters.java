@@ -5,7 +5,6 @@ import io.escapement.dispatcher.execution.HandlerPool;
 import io.escapement.dispatcher.execution.QueueDriver;
 import io.escapement.dispatcher.limits.Breakers;
 import io.escapement.ledger.metrics.Meters;
-import java.util.List;
 import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -14,23 +13,11 @@ import java.util.function.Supplier;
 final class DispatcherMeters {
   private DispatcherMeters() {}
 
-  static void register(
-      Meters meters,
-      Supplier<DispatcherStats> stats,
-      List<QueueDriver> drivers,
-      Counters counters) {
+  static void register(Meters meters, Supplier<DispatcherStats> stats, Counters counters) {
     tasks(meters, "timer", () -> stats.get().timers());
     tasks(meters, "ready", () -> stats.get().ready());
     tasks(meters, "throttled", () -> stats.get().throttled());
     tasks(meters, "in_flight", () -> stats.get().inHand());
-    for (QueueDriver driver : drivers) {
-      meters.gauge(
-          "dispatcher.slots",
-          "Slots of this process, of 256",
-          () -> driver.sizes().slots(),
-          "queue",
-          driver.queue());
-    }
     meters.gauge(
         "clock.error.seconds",
         "Offset from the database's clock",
@@ -42,6 +29,15 @@ final class DispatcherMeters {
         "contradictions",
         "Calls reported as accepted after their lease expired",
         counters.contradicted::sum);
+  }
+
+  static void registerSlots(Meters meters, QueueDriver driver) {
+    meters.gauge(
+        "dispatcher.slots",
+        "Slots of this process, of 256",
+        () -> driver.sizes().slots(),
+        "queue",
+        driver.queue());
   }
 
   static void registerOutages(Meters meters, Breakers breakers, Set<String> externalChannels) {

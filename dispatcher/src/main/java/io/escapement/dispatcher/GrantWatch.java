@@ -25,13 +25,20 @@ final class GrantWatch {
   private final DispatchLedger ledger;
   private final String login;
   private final Set<String> handledKinds;
+  private final Set<String> formerNames;
   private final Set<String> channels;
   private volatile Optional<String> trouble = Optional.empty();
 
-  GrantWatch(DispatchLedger ledger, String login, Set<String> handledKinds, Set<String> channels) {
+  GrantWatch(
+      DispatchLedger ledger,
+      String login,
+      Set<String> handledKinds,
+      Set<String> formerNames,
+      Set<String> channels) {
     this.ledger = ledger;
     this.login = login;
     this.handledKinds = handledKinds;
+    this.formerNames = formerNames;
     this.channels = channels;
   }
 
@@ -43,7 +50,11 @@ final class GrantWatch {
   /** Asks the ledger; returns how long to wait before the next time. */
   Duration runOnce() {
     TreeSet<String> denied = new TreeSet<>(ledger.deniedKinds(handledKinds));
-    List<Kind> kinds = channels.isEmpty() ? List.of() : ledger.kinds();
+    List<Kind> kinds = channels.isEmpty() && denied.isEmpty() ? List.of() : ledger.kinds();
+    // A newer ledger may never have had a former name.
+    denied.removeIf(
+        name ->
+            formerNames.contains(name) && kinds.stream().map(Kind::name).noneMatch(name::equals));
     Set<String> allDenied = ledger.deniedKinds(kinds.stream().map(Kind::name).toList());
     for (String channel : channels) {
       // Report a channel only if all its kinds are denied: some may belong to other services.

@@ -3,6 +3,7 @@ package io.escapement.dispatcher;
 import io.escapement.api.PreparingHandler;
 import io.escapement.api.TaskHandler;
 import io.escapement.api.TransactionalHandler;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,6 +33,23 @@ public final class Handlers {
                     handler.kind(), other.getClass().getName(), handler.getClass().getName()));
       }
     }
+  }
+
+  /**
+   * A copy whose handlers also serve the former names of their kinds.
+   *
+   * @param renamed maps former names to present ones
+   */
+  Handlers withFormerNames(Map<String, String> renamed) {
+    Handlers copy = new Handlers(List.of());
+    copy.byKind.putAll(byKind);
+    renamed.forEach(
+        (former, present) -> {
+          if (byKind.containsKey(present)) {
+            copy.byKind.put(former, forKind(present));
+          }
+        });
+    return copy;
   }
 
   private static void requireGroupSize(TransactionalHandler handler) {

@@ -56,12 +56,16 @@ final class UnservedWatch {
   }
 
   /** For the start: warns of handlers without a kind, and of kinds that this process can't run. */
-  void checkDefinitions(Set<String> transactionalChannels, Predicate<String> externalChannels) {
+  void checkDefinitions(
+      Set<String> formerNames,
+      Set<String> transactionalChannels,
+      Predicate<String> externalChannels) {
     var handledKinds = Objects.requireNonNull(work.kinds());
     List<Kind> kinds = ledger.kinds();
     List<String> undefined =
         handledKinds.stream()
             .filter(handled -> kinds.stream().noneMatch(kind -> kind.name().equals(handled)))
+            .filter(handled -> !formerNames.contains(handled))
             .sorted()
             .toList();
     if (!undefined.isEmpty()) {

@@ -75,6 +75,9 @@ final class DispatcherFixture implements AutoCloseable {
   private final List<DispatcherProcess> processes = new ArrayList<>();
   private boolean withBroker;
 
+  /** Of the dispatchers that are started in this JVM from now on. */
+  DispatcherOptions options = DispatcherOptions.NONE;
+
   /** Its dispatchers have {@link InProcessHints}. Processes leave their signs in the directory. */
   DispatcherFixture(Path directory) {
     this.directory = directory;
@@ -211,6 +214,7 @@ final class DispatcherFixture implements AutoCloseable {
             db.dispatcher(config.ledger()),
             new Handlers(List.of(handlers)),
             channels,
+            options,
             nanoClock);
     running.add(dispatcher);
     return dispatcher;

@@ -86,11 +86,21 @@ final class DispatcherMain {
       Handlers handlers,
       Channels channels,
       LongSupplier nanoClock) {
+    return start(config, ledger, handlers, channels, DispatcherOptions.NONE, nanoClock);
+  }
+
+  static Dispatcher start(
+      DispatcherConfig config,
+      DispatchLedger ledger,
+      Handlers handlers,
+      Channels channels,
+      DispatcherOptions options,
+      LongSupplier nanoClock) {
     HintSource hints =
         config.kafka().isEmpty()
             ? new InProcessHints()
             : new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock);
-    return Dispatcher.start(config, ledger, handlers, channels, hints, nanoClock);
+    return Dispatcher.start(config, ledger, handlers, channels, options, hints, nanoClock);
   }
 
   private static void report(DispatcherStats stats, Path file) {

@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class GuidesPostgresTest {
 
   /** These need a server of their own: ManagedServerPostgresTest, ProductionEndToEndTest. */
-  private static final List<String> RUN_ELSEWHERE = List.of("start/running", "guides/failover");
+  private static final List<String> RUN_ELSEWHERE =
+      List.of("start/running", "guides/failover", "guides/interceptors");
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
 

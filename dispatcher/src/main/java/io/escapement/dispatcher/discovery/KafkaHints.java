@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,31 +18,33 @@ public final class KafkaHints implements HintSource {
   private final Map<String, String> kafka;
   private final TopicNames topics;
   private final DispatchLedger ledger;
-  private final @Nullable BooleanSupplier check;
+  private final @Nullable Function<String, @Nullable BooleanSupplier> checks;
   private final LongSupplier nanoClock;
   private final Map<HintConsumer, Loop> consumers = new ConcurrentHashMap<>();
 
   /**
    * Connects only when it serves a queue.
    *
-   * @param check must pass before a group is joined; returns false while no broker answers
+   * @param checks gives the check, if any, that must pass before a queue's group is joined. It
+   *     returns false while no broker answers
    */
   public KafkaHints(
       Map<String, String> kafka,
       TopicNames topics,
       DispatchLedger ledger,
-      @Nullable BooleanSupplier check,
+      @Nullable Function<String, @Nullable BooleanSupplier> checks,
       LongSupplier nanoClock) {
     this.kafka = kafka;
     this.topics = topics;
     this.ledger = ledger;
-    this.check = check;
+    this.checks = checks;
     this.nanoClock = nanoClock;
   }
 
   @Override
   public void serve(String queue, DriverMailbox driver, Loops loops) {
     String group = topics.prefix() + "-dispatcher-" + queue;
+    BooleanSupplier check = checks == null ? null : checks.apply(queue);
     HintConsumer consumer =
         new HintConsumer(topics.dispatch(queue), group, kafka, ledger, driver, check, nanoClock);
     consumers.put(consumer, loops.start("escapement-hints-" + queue, consumer));

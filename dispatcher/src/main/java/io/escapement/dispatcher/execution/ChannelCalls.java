@@ -2,6 +2,7 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.api.Call;
 import io.escapement.api.Channel;
+import io.escapement.api.Snooze;
 import io.escapement.api.Task;
 import io.escapement.dispatcher.limits.Breakers;
 import io.escapement.dispatcher.limits.Breakers.CallPermit;
@@ -54,7 +55,17 @@ public final class ChannelCalls {
   private static final long RESULT_AFTER_STOP_MILLIS = 500;
   private static final double POSTPONE_SPREAD = 0.2;
 
+  /** An interceptor has kept a call from being made, so its outcome is not unknown. */
+  private static final class NotCalled extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    NotCalled(Throwable cause) {
+      super(cause);
+    }
+  }
+
   private final Function<String, Channel> channels;
+  private final Interceptors interceptors;
   private final LongSupplier nanoClock;
   private final Breakers breakers;
   private final DispatchLedger ledger;
@@ -74,6 +85,7 @@ public final class ChannelCalls {
    */
   public ChannelCalls(
       Function<String, Channel> channels,
+      Interceptors interceptors,
       Breakers breakers,
       DispatchLedger ledger,
       Completer completer,
@@ -81,6 +93,7 @@ public final class ChannelCalls {
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.channels = channels;
+    this.interceptors = interceptors;
     this.breakers = breakers;
     this.ledger = ledger;
     this.contracts = new ChannelContracts(ledger);
@@ -144,7 +157,16 @@ public final class ChannelCalls {
       return;
     }
     long start = nanoClock.getAsLong();
-    ChannelResult result = call(task, exchange, call);
+    ChannelResult result;
+    try {
+      result = call(task, exchange, call);
+    } catch (NotCalled e) {
+      // It says nothing about the provider, and may concern only one tenant.
+      permit.cancel();
+      task.endCall();
+      completer.add(task, notCalled(claimed, Objects.requireNonNull(e.getCause())));
+      return;
+    }
     // A query changes nothing, so one that the stop has interrupted keeps its try.
     if (result == null || (threads.isShutdown() && result.seen().seen() == Seen.QUERY_FAILED)) {
       permit.cancel();
@@ -168,6 +190,19 @@ public final class ChannelCalls {
     }
   }
 
+  private Observation notCalled(ClaimedTask claimed, Throwable cause) {
+    Snooze snooze = HandlerResults.snoozeIn(cause);
+    if (snooze != null) {
+      return Observation.postponed(
+          claimed.task(), claimed.attempt(), "snoozed for " + snooze.delay(), snooze.delay());
+    }
+    Seen seen = claimed.action() == ClaimedTask.Action.QUERY ? Seen.QUERY_FAILED : Seen.REFUSED;
+    return threads.isShutdown()
+        ? Observation.released(claimed.task(), claimed.attempt())
+        : Observation.of(
+            claimed.task(), claimed.attempt(), seen, failures.describe(claimed, cause));
+  }
+
   /** Hands back a task whose call was not made, to be claimed again after a pause. */
   private void postpone(InFlightTask task, String why, Duration pause) {
     task.permit().cancel();
@@ -188,7 +223,7 @@ public final class ChannelCalls {
 
   /** Returns null if the call was not made: the dispatcher stops, or the lease ends too soon. */
   private @Nullable ChannelResult call(
-      InFlightTask task, Callable<ChannelResult> exchange, Call call) {
+      InFlightTask task, Callable<ChannelResult> exchange, Call call) throws NotCalled {
     ClaimedTask claimed = task.claimed();
     try {
       return callWithTimeout(task, exchange, call);
@@ -201,6 +236,9 @@ public final class ChannelCalls {
           claimed, Seen.IO_ERROR, "the dispatcher stopped before there was an answer");
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
+      if (cause instanceof NotCalled notCalled) {
+        throw notCalled;
+      }
       // Unchecked exceptions are bugs in the channel, so they get a stack trace.
       String why =
           cause instanceof RuntimeException || cause instanceof Error
@@ -216,11 +254,13 @@ public final class ChannelCalls {
    */
   private @Nullable ChannelResult callWithTimeout(
       InFlightTask task, Callable<ChannelResult> exchange, Call call)
-      throws InterruptedException, ExecutionException, TimeoutException {
+      throws InterruptedException, ExecutionException, TimeoutException, NotCalled {
     Duration margin = margin(task.claimed().lease(), call.timeout());
     Duration needed = call.timeout().plus(margin);
     // Set by the call when it starts, or by this thread so that it never will.
     AtomicBoolean decided = new AtomicBoolean();
+    // Likewise, after the interceptors.
+    AtomicBoolean called = new AtomicBoolean();
     CompletableFuture<@Nullable ChannelResult> result = new CompletableFuture<>();
     Future<?> running =
         threads.submit(
@@ -230,11 +270,20 @@ public final class ChannelCalls {
                 return;
               }
               try (AttemptContext context = new AttemptContext(task.claimed())) {
-                ChannelResult answer = exchange.call();
-                context.ended(answer.seen().seen());
-                result.complete(answer);
+                interceptors.call(
+                    call.task(),
+                    () -> {
+                      if (!called.compareAndSet(false, true)) {
+                        throw new InterruptedException("the call's time is over");
+                      }
+                      ChannelResult answer = exchange.call();
+                      context.ended(answer.seen().seen());
+                      // Now, because an interceptor may yet use up the time.
+                      result.complete(answer);
+                      return answer;
+                    });
               } catch (Throwable e) {
-                result.completeExceptionally(e);
+                result.completeExceptionally(called.get() ? e : new NotCalled(e));
               } finally {
                 task.releasePermit();
                 overdue.remove(task);
@@ -246,11 +295,16 @@ public final class ChannelCalls {
       if (decided.compareAndSet(false, true)) {
         return null;
       }
+      boolean inInterceptor = called.compareAndSet(false, true);
       overdue.add(task);
       if (result.isDone()) {
         overdue.remove(task);
       }
       running.cancel(true);
+      if (inInterceptor) {
+        throw new NotCalled(
+            new TimeoutException("an interceptor has used up the timeout of " + call.timeout()));
+      }
       throw e;
     } catch (InterruptedException e) {
       if (decided.compareAndSet(false, true)) {

@@ -2,13 +2,16 @@ package io.escapement.dispatcher.execution;
 
 import io.escapement.api.EffectHandler;
 import io.escapement.api.PreparingHandler;
+import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.HandlerSession;
 import io.escapement.ledger.dispatch.Observation;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -18,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,7 +59,8 @@ public final class HandlerPool {
   private final Completer completer;
   private final Counters counters;
   private final HandlerResults results = new HandlerResults();
-  private final WaitingTasks waiting;
+  private final WaitingTasks waiting = new WaitingTasks();
+  private final Interceptors interceptors;
   private final TaskGroup.Parts groups;
   private final ThreadPoolExecutor threads;
   private final int threadLimit;
@@ -75,6 +80,7 @@ public final class HandlerPool {
    */
   public HandlerPool(
       Function<String, TaskHandler> handlers,
+      Interceptors interceptors,
       DispatchLedger ledger,
       Completer completer,
       Counters counters,
@@ -83,14 +89,16 @@ public final class HandlerPool {
     this.nanoClock = nanoClock;
     this.lastEndNanos = nanoClock.getAsLong();
     this.handlers = handlers;
-    this.waiting =
-        new WaitingTasks(
-            kind ->
-                handlers.apply(kind) instanceof TransactionalHandler handler
-                    && handler.acrossTenants());
+    this.interceptors = interceptors;
     this.groups =
         new TaskGroup.Parts(
-            ledger, completer, waiting, new GroupSizes(handlers, nanoClock), results, nanoClock);
+            ledger,
+            completer,
+            waiting,
+            new GroupSizes(handlers, nanoClock),
+            interceptors,
+            results,
+            nanoClock);
     this.completer = completer;
     this.counters = counters;
     this.threadLimit = threadLimit;
@@ -112,7 +120,21 @@ public final class HandlerPool {
 
   /** Adds a claimed task. Call {@link #startWaiting} after the last one of a claim. */
   void add(InFlightTask task) {
-    waiting.add(task, groups.sizes().of(task.claimed()) > 1);
+    waiting.add(task, groupKey(task));
+  }
+
+  /** Returns null if the task runs alone. */
+  private WaitingTasks.@Nullable GroupKey groupKey(InFlightTask task) {
+    ClaimedTask claimed = task.claimed();
+    if (groups.sizes().of(claimed) == 1
+        || !(handlers.apply(claimed.kind()) instanceof TransactionalHandler handler)) {
+      return null;
+    }
+    List<String> keys = interceptors.sharingKeys(claimed.kind(), () -> task.taskFor(handler));
+    return keys == null
+        ? null
+        : new WaitingTasks.GroupKey(
+            claimed.kind(), handler.acrossTenants() ? null : claimed.tenant(), keys);
   }
 
   /**
@@ -266,15 +288,15 @@ public final class HandlerPool {
   }
 
   private void runNext() {
-    InFlightTask task = waiting.poll();
-    if (task == null) {
+    WaitingTasks.Entry next = waiting.poll();
+    if (next == null) {
       return;
     }
     try (HandlerSession session =
         groups.ledger().transactions().session(() -> waiting.nextIs(this::canChain))) {
-      while (task != null) {
-        run(task, session);
-        task = session.isChained() ? waiting.pollIf(this::canChain) : null;
+      while (next != null) {
+        run(next, session);
+        next = session.isChained() ? waiting.pollIf(this::canChain) : null;
       }
     }
   }
@@ -282,23 +304,25 @@ public final class HandlerPool {
   /** Whether a task begins with a transaction on the ledger's connection. */
   private boolean canChain(InFlightTask task) {
     TaskHandler handler = handlers.apply(task.claimed().kind());
-    return handler instanceof TransactionalHandler
+    return interceptors.isEmpty()
+        && handler instanceof TransactionalHandler
         && !(handler instanceof ManagedHandler || handler instanceof PreparingHandler);
   }
 
-  private void run(InFlightTask task, HandlerSession session) {
+  private void run(WaitingTasks.Entry entry, HandlerSession session) {
+    InFlightTask task = entry.task();
     String kind = task.claimed().kind();
     long start = nanoClock.getAsLong();
     int tasks =
         switch (handlers.apply(kind)) {
           case EffectHandler handler -> run(handler, task);
-          case TransactionalHandler handler -> new TaskGroup(groups, session, handler, task).run();
+          case TransactionalHandler handler -> new TaskGroup(groups, session, handler, entry).run();
         };
     long end = nanoClock.getAsLong();
     lastEndNanos = end;
     if (tasks > 0) {
       // Add one sample for each group, so that a large batch does not hide a slow kind.
-      int fitting = groups.sizes().of(task.claimed());
+      int fitting = entry.key() == null ? 1 : groups.sizes().of(task.claimed());
       if (fitting > 1) {
         // The last few tasks of a claim form small groups, which say little about the next claim.
         int usual = groups.sizes().usual(kind, tasks);
@@ -323,7 +347,13 @@ public final class HandlerPool {
     Observation seen;
     try (AttemptContext context = new AttemptContext(task.claimed())) {
       try {
-        seen = results.returned(task, handler.handle(task.taskFor(handler)));
+        Task given = task.taskFor(handler);
+        seen =
+            results.returned(
+                task,
+                handler instanceof UninterceptedHandler
+                    ? handler.handle(given)
+                    : interceptors.call(given, () -> handler.handle(given)));
       } catch (Throwable e) {
         seen = results.threw(task, e);
       }

@@ -20,6 +20,10 @@ public final class InFlightTasks {
 
   private final int limit;
   private final Semaphore room;
+
+  /** The part of the limit that is no longer used. */
+  private volatile int givenUp;
+
   private final AtomicInteger handlerTasks = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
   private final Map<LeaseKey, InFlightTask> tasks = new ConcurrentHashMap<>();
@@ -29,14 +33,19 @@ public final class InFlightTasks {
     this.room = new Semaphore(limit);
   }
 
+  /** Lowers the limit for further claims. */
+  void shrink(int smaller) {
+    givenUp = limit - smaller;
+  }
+
   /** Reserves room for tasks to be claimed; returns for how many, at most {@code wanted}. */
   int reserve(int wanted) {
-    int granted = bytes.get() < MAX_BYTES ? Math.min(wanted, room.availablePermits()) : 0;
+    int granted = bytes.get() < MAX_BYTES ? Math.min(wanted, room.availablePermits() - givenUp) : 0;
     return granted > 0 && room.tryAcquire(granted) ? granted : 0;
   }
 
   boolean hasRoom() {
-    return bytes.get() < MAX_BYTES && room.availablePermits() > 0;
+    return bytes.get() < MAX_BYTES && room.availablePermits() > givenUp;
   }
 
   /** Whether room is reserved for tasks that are not added yet. */

@@ -68,7 +68,6 @@ public final class QueueDriver {
   private final String owner;
   private final Shared shared;
   private final int claimBatch;
-  private final int threadShare;
   private final TaskFinder finder;
   private final DriverMailbox mailbox;
   private final InFlightTasks inFlight;
@@ -83,6 +82,7 @@ public final class QueueDriver {
    */
   private boolean fullClaim;
 
+  private volatile int threadShare;
   private volatile boolean stopping;
   private volatile Sizes sizes = new Sizes(0, 0, 0, 0, 0);
 
@@ -137,6 +137,12 @@ public final class QueueDriver {
 
   public DriverMailbox mailbox() {
     return mailbox;
+  }
+
+  /** Leaves room for the driver of a further queue; any thread. */
+  public void shrink(int concurrency, int threads) {
+    inFlight.shrink(concurrency);
+    threadShare = threads;
   }
 
   /** Prevents further claims; any thread. */

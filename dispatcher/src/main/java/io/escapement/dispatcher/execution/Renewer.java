@@ -6,6 +6,7 @@ import io.escapement.ledger.dispatch.RenewAnswer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -34,7 +35,7 @@ public final class Renewer {
   private final HandlerPool pool;
   private final Counters counters;
   private final Semaphore shortLease = new Semaphore(0);
-  private final List<InFlightTasks> inFlight = new ArrayList<>();
+  private final List<InFlightTasks> inFlight = new CopyOnWriteArrayList<>();
 
   public Renewer(
       DispatchLedger ledger, HandlerPool pool, Counters counters, LongSupplier nanoClock) {
@@ -44,7 +45,7 @@ public final class Renewer {
     this.counters = counters;
   }
 
-  /** Adds one queue's tasks. Must be called before the first {@link #runOnce}. */
+  /** Adds one queue's tasks; any thread. */
   void watch(InFlightTasks tasks) {
     inFlight.add(tasks);
   }

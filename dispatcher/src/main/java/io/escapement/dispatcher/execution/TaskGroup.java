@@ -42,6 +42,7 @@ final class TaskGroup {
       Completer completer,
       WaitingTasks waiting,
       GroupSizes sizes,
+      Interceptors interceptors,
       HandlerResults results,
       LongSupplier nanoClock) {}
 
@@ -62,7 +63,7 @@ final class TaskGroup {
   private final Parts parts;
   private final HandlerSession session;
   private final TransactionalHandler handler;
-  private final InFlightTask first;
+  private final WaitingTasks.Entry first;
   private final String kind;
   private final int limit;
   private final List<InFlightTask> members = new ArrayList<>();
@@ -70,19 +71,20 @@ final class TaskGroup {
   private final Map<InFlightTask, Integer> deadlocks = new HashMap<>();
   private long firstDoneNanos;
 
-  TaskGroup(Parts parts, HandlerSession session, TransactionalHandler handler, InFlightTask first) {
+  TaskGroup(
+      Parts parts, HandlerSession session, TransactionalHandler handler, WaitingTasks.Entry first) {
     this.parts = parts;
     this.session = session;
     this.handler = handler;
     this.first = first;
-    this.kind = first.claimed().kind();
-    this.limit = parts.sizes().of(first.claimed());
+    this.kind = first.task().claimed().kind();
+    this.limit = parts.sizes().of(first.task().claimed());
   }
 
   /** Returns how many tasks it has taken. */
   int run() {
     try {
-      join(first);
+      join(first.task());
       if (handler instanceof BatchHandler) {
         parts.waiting().neighbours(first, limit - 1).forEach(this::join);
       }
@@ -151,7 +153,7 @@ final class TaskGroup {
       return;
     }
     try (TaskTransaction transaction = new TaskTransaction(handler, parts.results(), tasks, more)) {
-      CompletionAnswer answer = transaction.run(parts.ledger(), session);
+      CompletionAnswer answer = transaction.run(parts.ledger(), session, parts.interceptors());
       if (answer instanceof CompletionAnswer.Committed) {
         transaction.ended(Seen.COMPLETED);
         transaction.tasks().forEach(this::done);

@@ -12,11 +12,14 @@ import io.escapement.ledger.dispatch.Observation.Seen;
 import io.escapement.ledger.dispatch.TransactionalWork;
 import java.sql.Connection;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
 
 /**
  * Calls a transactional handler for some tasks in one transaction, and notes how far it came. It
@@ -44,6 +47,14 @@ final class TaskTransaction implements AutoCloseable {
 
   private boolean begun;
   private @Nullable AttemptContext context;
+
+  /**
+   * The first task's context while interceptors run in it. It stays open around the contexts of
+   * further tasks, because the interceptors may have opened a span inside it.
+   */
+  private @Nullable AttemptContext outer;
+
+  private Map<String, String> mdcOfInterceptors = Map.of();
   private @Nullable InFlightTask culprit;
   private @Nullable Throwable thrown;
 
@@ -63,14 +74,55 @@ final class TaskTransaction implements AutoCloseable {
     this.more = more;
   }
 
-  CompletionAnswer run(DispatchLedger ledger, HandlerSession session) {
-    TransactionalWork work;
+  CompletionAnswer run(DispatchLedger ledger, HandlerSession session, Interceptors interceptors) {
     try {
-      work = work();
+      enter(handler instanceof BatchHandler ? tasks : List.of(tasks.getFirst()));
+      return interceptors.isEmpty()
+          ? transact(ledger, session)
+          : transactWithin(interceptors, ledger, session);
     } catch (Throwable e) {
       thrown = e;
       return new CompletionAnswer.Aborted(e, false);
     }
+  }
+
+  private CompletionAnswer transactWithin(
+      Interceptors interceptors, DispatchLedger ledger, HandlerSession session) throws Exception {
+    AttemptContext first = Objects.requireNonNull(context);
+    Map<String, String> ownMdc = mdc();
+    return interceptors.call(
+        tasks.getFirst().taskFor(handler),
+        () -> {
+          outer = first;
+          mdcOfInterceptors = mdc();
+          mdcOfInterceptors.entrySet().removeAll(ownMdc.entrySet());
+          try {
+            CompletionAnswer answer = transact(ledger, session);
+            if (answer instanceof CompletionAnswer.Committed) {
+              ended(Seen.COMPLETED);
+            }
+            return answer;
+          } finally {
+            if (!first.equals(context)) {
+              closeInnerContext();
+              context = first;
+            }
+            outer = null;
+          }
+        },
+        answer ->
+            answer instanceof CompletionAnswer.Aborted aborted && notDone.isEmpty()
+                ? Objects.requireNonNullElse(thrown, aborted.cause())
+                : null);
+  }
+
+  private static Map<String, String> mdc() {
+    return Objects.requireNonNullElseGet(MDC.getCopyOfContextMap(), HashMap::new);
+  }
+
+  private CompletionAnswer transact(DispatchLedger ledger, HandlerSession session)
+      throws Exception {
+    TransactionalWork work = work();
     return ledger
         .transactions()
         .complete(
@@ -96,7 +148,6 @@ final class TaskTransaction implements AutoCloseable {
   private TransactionalWork work() throws Exception {
     InFlightTask first = tasks.getFirst();
     if (handler instanceof BatchHandler batch) {
-      enter(tasks);
       excuseIfShared();
       return connection -> {
         return done(
@@ -104,7 +155,6 @@ final class TaskTransaction implements AutoCloseable {
             batch.handleBatch(tasks.stream().map(t -> t.taskFor(batch)).toList(), connection));
       };
     }
-    enter(List.of(first));
     if (handler instanceof PreparingHandler preparing) {
       PreparingHandler.Prepared prepared = preparing.prepare(first.taskFor(handler));
       return connection -> List.of(done(first, prepared.write(connection)));
@@ -180,6 +230,7 @@ final class TaskTransaction implements AutoCloseable {
       }
     }
     context = new AttemptContext(next.stream().map(InFlightTask::claimed).toList());
+    mdcOfInterceptors.forEach(MDC::put);
   }
 
   /** Notes in the span of the last task how its attempt has ended. */
@@ -225,9 +276,15 @@ final class TaskTransaction implements AutoCloseable {
   void leave() {
     running.forEach(InFlightTask::pauseHandler);
     running = List.of();
-    if (context != null) {
+    closeInnerContext();
+  }
+
+  private void closeInnerContext() {
+    if (context != null && !context.equals(outer)) {
       context.close();
-      context = null;
+    } else if (context != null) {
+      MDC.clear();
     }
+    context = null;
   }
 }

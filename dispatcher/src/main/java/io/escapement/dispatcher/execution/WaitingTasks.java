@@ -3,9 +3,12 @@ package io.escapement.dispatcher.execution;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -15,27 +18,18 @@ import org.jspecify.annotations.Nullable;
 final class WaitingTasks {
 
   /** Tasks may share a transaction if they have these in common. */
-  private record GroupKey(String kind, @Nullable String tenant) {}
+  record GroupKey(String kind, @Nullable String tenant, List<String> ofInterceptors) {}
 
-  private final Predicate<String> acrossTenants;
-  private final SequencedSet<InFlightTask> all = new LinkedHashSet<>();
+  /** A task, and its key if it may share a transaction. */
+  record Entry(InFlightTask task, @Nullable GroupKey key) {}
+
+  private final SequencedMap<InFlightTask, Entry> all = new LinkedHashMap<>();
   private final Map<GroupKey, SequencedSet<InFlightTask>> sharing = new HashMap<>();
 
-  /** {@code acrossTenants} says of a kind whether its groups may mix tenants. */
-  WaitingTasks(Predicate<String> acrossTenants) {
-    this.acrossTenants = acrossTenants;
-  }
-
-  private GroupKey keyOf(InFlightTask task) {
-    ClaimedTask claimed = task.claimed();
-    return new GroupKey(
-        claimed.kind(), acrossTenants.test(claimed.kind()) ? null : claimed.tenant());
-  }
-
-  synchronized void add(InFlightTask task, boolean shares) {
-    all.add(task);
-    if (shares) {
-      sharing.computeIfAbsent(keyOf(task), key -> new LinkedHashSet<>()).add(task);
+  synchronized void add(InFlightTask task, @Nullable GroupKey key) {
+    all.put(task, new Entry(task, key));
+    if (key != null) {
+      sharing.computeIfAbsent(key, absent -> new LinkedHashSet<>()).add(task);
     }
   }
 
@@ -53,40 +47,40 @@ final class WaitingTasks {
     return groups;
   }
 
-  synchronized @Nullable InFlightTask poll() {
-    return all.isEmpty() ? null : remove(all.getFirst());
+  synchronized @Nullable Entry poll() {
+    return all.isEmpty() ? null : remove(all.firstEntry().getKey());
   }
 
   synchronized boolean nextIs(Predicate<InFlightTask> test) {
-    return !all.isEmpty() && test.test(all.getFirst());
+    return !all.isEmpty() && test.test(all.firstEntry().getKey());
   }
 
-  synchronized @Nullable InFlightTask pollIf(Predicate<InFlightTask> test) {
+  synchronized @Nullable Entry pollIf(Predicate<InFlightTask> test) {
     return nextIs(test) ? poll() : null;
   }
 
   /** Takes tasks that may share a transaction with the given one. */
-  synchronized List<InFlightTask> neighbours(InFlightTask of, int limit) {
-    SequencedSet<InFlightTask> group = sharing.get(keyOf(of));
+  synchronized List<InFlightTask> neighbours(Entry of, int limit) {
+    SequencedSet<InFlightTask> group = sharing.get(of.key());
     List<InFlightTask> taken = new ArrayList<>();
     while (group != null && !group.isEmpty() && taken.size() < limit) {
-      taken.add(remove(group.getFirst()));
+      taken.add(remove(group.getFirst()).task());
     }
     return taken;
   }
 
   synchronized List<InFlightTask> removeIf(Predicate<InFlightTask> test) {
-    List<InFlightTask> removed = all.stream().filter(test).toList();
+    List<InFlightTask> removed = all.keySet().stream().filter(test).toList();
     removed.forEach(this::remove);
     return removed;
   }
 
-  private InFlightTask remove(InFlightTask task) {
-    all.remove(task);
-    if (!sharing.isEmpty()) {
+  private Entry remove(InFlightTask task) {
+    Entry entry = Objects.requireNonNull(all.remove(task));
+    if (entry.key() != null) {
       sharing.computeIfPresent(
-          keyOf(task), (key, group) -> group.remove(task) && group.isEmpty() ? null : group);
+          entry.key(), (key, group) -> group.remove(task) && group.isEmpty() ? null : group);
     }
-    return task;
+    return entry;
   }
 }

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TaskHandler;
+import io.escapement.api.TaskInterceptor;
 import io.escapement.api.TransactionalHandler;
 import io.escapement.dispatcher.discovery.DriverMailbox;
 import io.escapement.dispatcher.limits.Breakers;
@@ -57,6 +58,7 @@ final class PoolFixture implements AutoCloseable {
   final InFlightTasks inFlight = new InFlightTasks(1_000);
   final Finisher finisher = new Finisher(ledger, Duration.ZERO, (queue, tasks) -> {}, clock);
   final Completer completer = new Completer(ledger, counters, finisher, 100, System::nanoTime);
+  final List<TaskInterceptor> interceptors = new ArrayList<>();
   HandlerPool pool;
   Renewer renewer;
 
@@ -128,7 +130,15 @@ final class PoolFixture implements AutoCloseable {
   }
 
   void serve(int threads, TaskHandler handler) {
-    pool = new HandlerPool(kind -> handler, ledger, completer, counters, threads, clock);
+    pool =
+        new HandlerPool(
+            kind -> handler,
+            new Interceptors(interceptors),
+            ledger,
+            completer,
+            counters,
+            threads,
+            clock);
     pools.add(pool);
     renewer = new Renewer(ledger, pool, counters, clock);
     renewer.watch(inFlight);

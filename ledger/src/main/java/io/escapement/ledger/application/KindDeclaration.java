@@ -20,4 +20,21 @@ public record KindDeclaration(
     @Nullable Duration maxBackoff,
     KeyDeclaration key,
     LimitDeclaration limit,
-    boolean publishResult) {}
+    boolean publishResult) {
+
+  public KindDeclaration withName(String other) {
+    return new KindDeclaration(
+        source,
+        other,
+        queue,
+        channel,
+        maxAttempts,
+        lease,
+        timeout,
+        backoff,
+        maxBackoff,
+        key,
+        limit,
+        publishResult);
+  }
+}

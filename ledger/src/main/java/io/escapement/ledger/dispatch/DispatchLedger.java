@@ -7,6 +7,8 @@ import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.application.KindCalls;
+import io.escapement.ledger.application.KindQueue;
 import io.escapement.ledger.application.MissingParts;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.sql.Connection;
@@ -98,6 +100,11 @@ public final class DispatchLedger extends Ledger {
   /** Runs a declaration of kinds or channels in a transaction of its own. */
   public <T> T declare(Function<Connection, T> declaration) {
     return sql.transaction("declare_kind", declaration::apply);
+  }
+
+  /** See {@link KindCalls#queues}. */
+  public List<KindQueue> queuesOf(Collection<String> kinds) {
+    return sql.list(KindQueue.class, KindCalls.QUEUES, Sql.array("text", kinds));
   }
 
   /** Adds these to each report, so that the ledger pauses schedules that no process declares. */

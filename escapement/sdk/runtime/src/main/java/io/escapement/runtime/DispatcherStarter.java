@@ -2,6 +2,7 @@ package io.escapement.runtime;
 
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
+import io.escapement.api.TaskInterceptor;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.dispatcher.Dispatcher;
@@ -27,7 +28,7 @@ public final class DispatcherStarter {
    *
    * <p>The kinds of {@link TypedHandler}s are declared first, with their limits and schedules, and
    * the dispatch topics of their queues are created. Unless {@code dispatcher.queues} is set, these
-   * queues are served.
+   * queues are served, and any to which the kinds are moved later.
    *
    * @param channels used in addition to the HTTP channels of {@code dispatcher.channels}; closed
    *     with the dispatcher
@@ -55,6 +56,20 @@ public final class DispatcherStarter {
       Collection<? extends TaskHandler> handlers,
       Collection<? extends Channel> channels,
       Collection<? extends DeclaredKind<?>> kinds) {
+    return start(config, handlers, channels, kinds, List.of());
+  }
+
+  /**
+   * Starts like the other {@code start}, and wraps each attempt of the handlers and channels.
+   *
+   * @param interceptors the first is the outermost
+   */
+  public static Dispatcher start(
+      Config config,
+      Collection<? extends TaskHandler> handlers,
+      Collection<? extends Channel> channels,
+      Collection<? extends DeclaredKind<?>> kinds,
+      List<? extends TaskInterceptor> interceptors) {
     // Kinds that are declared in code are scheduled through the database. That succeeds without
     // ingest and the relay, so nothing else would show that they are missing.
     boolean inCode = !kinds.isEmpty() || handlers.stream().anyMatch(TypedHandler.class::isInstance);
@@ -63,6 +78,7 @@ public final class DispatcherStarter {
         handlers,
         channels,
         kinds,
+        List.copyOf(interceptors),
         false,
         ledger -> {
           if (inCode) {

@@ -2,6 +2,7 @@ package io.escapement.startup;
 
 import io.escapement.api.Channel;
 import io.escapement.api.TaskHandler;
+import io.escapement.api.TaskInterceptor;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
@@ -10,6 +11,7 @@ import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.DispatcherConfig;
 import io.escapement.dispatcher.DispatcherException;
 import io.escapement.dispatcher.DispatcherLauncher;
+import io.escapement.dispatcher.DispatcherOptions;
 import io.escapement.dispatcher.Handlers;
 import io.escapement.dispatcher.discovery.Discovery;
 import io.escapement.dispatcher.http.HttpChannel;
@@ -27,12 +29,17 @@ import io.escapement.tasks.TypedHandler;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,15 +56,27 @@ public final class DispatcherStart {
       require(new Doctor(config).errors(AffectedPart.DISPATCHER, ledger));
     }
 
+    /** What must pass before a queue's group is joined; null if it has passed at the start. */
+    @Nullable BooleanSupplier pending(String queue, boolean passedAtStart) {
+      if (!config.names(Key.DISPATCHER_QUEUES).contains(queue)) {
+        return () -> unlessAway(() -> Topics.createDispatch(config, List.of(queue)));
+      }
+      return passedAtStart ? null : () -> unlessAway(this::later);
+    }
+
+    private void later() {
+      if (declaredQueues.isEmpty()) {
+        requireTopics(config);
+      }
+      all();
+      // A warning, like the message about the outage, so that a log has both messages or neither.
+      LOG.warn("Kafka answers again; the dispatcher joins its group");
+    }
+
     /** Returns false while no broker answers. */
-    boolean later() {
+    private static boolean unlessAway(Runnable check) {
       try {
-        if (declaredQueues.isEmpty()) {
-          requireTopics(config);
-        }
-        all();
-        // A warning, like the message about the outage, so that a log has both messages or neither.
-        LOG.warn("Kafka answers again; the dispatcher joins its group");
+        check.run();
         return true;
       } catch (KafkaUnavailableException e) {
         if (Cluster.isOutage(e)) {
@@ -89,9 +108,11 @@ public final class DispatcherStart {
       Collection<? extends TaskHandler> handlers,
       Collection<? extends Channel> channels,
       Collection<? extends DeclaredKind<?>> kinds,
+      List<TaskInterceptor> interceptors,
       boolean publishes,
       Consumer<DispatchLedger> first) {
     List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
+    Map<String, String> renamed = formerNames(declared, handlers);
     // Wrong settings are reported without a connection.
     valid(() -> settings(declared.isEmpty() ? config : ServedQueues.withPool(config)));
     Handlers ownHandlers = valid(() -> new Handlers(handlers));
@@ -107,6 +128,7 @@ public final class DispatcherStart {
       first.accept(ledger);
       Config fitted = config;
       Collection<String> declaredQueues = List.of();
+      Supplier<Collection<String>> follower = List::of;
       List<RecordCalls.KafkaRoute> routes = publishes ? kafkaRoutes(ledger) : List.of();
       if (!declared.isEmpty() || !routes.isEmpty()) {
         ServedQueues queues = ServedQueues.declare(ledger, declared);
@@ -116,6 +138,7 @@ public final class DispatcherStart {
                 || !handlers.stream().allMatch(TypedHandler.class::isInstance);
         fitted = queues.applyTo(config, others);
         declaredQueues = queues.all();
+        follower = queues.follower(ledger, config);
       }
       Checks checks = new Checks(fitted, ledger, declaredQueues);
       if (withKafka) {
@@ -124,7 +147,12 @@ public final class DispatcherStart {
         require(new Doctor(fitted).ledgerErrors(AffectedPart.DISPATCHER, ledger));
       }
       return DispatcherLauncher.start(
-          settings(fitted), ledger, ownHandlers, allChannels, withKafka ? null : checks::later);
+          settings(fitted),
+          ledger,
+          ownHandlers,
+          allChannels,
+          new DispatcherOptions(interceptors, renamed, follower),
+          queue -> checks.pending(queue, withKafka));
     } catch (RuntimeException | Error e) {
       allChannels.close();
       if (ledger != null) {
@@ -163,6 +191,26 @@ public final class DispatcherStart {
       }
     }
     return List.copyOf(byName.values());
+  }
+
+  /** Maps the former names of kinds to their present ones. */
+  private static Map<String, String> formerNames(
+      List<DeclaredKind<?>> kinds, Collection<? extends TaskHandler> handlers) {
+    Set<String> taken = new HashSet<>();
+    kinds.forEach(kind -> taken.add(kind.name()));
+    handlers.forEach(handler -> taken.add(handler.kind()));
+    Map<String, String> renamed = new HashMap<>();
+    for (DeclaredKind<?> kind : kinds) {
+      for (String former : kind.formerNames()) {
+        if (!taken.add(former)) {
+          throw new ConfigException(
+              "@TaskKind of %s: the former name %s also belongs to another kind; remove one of the two"
+                  .formatted(kind.type().getName(), former));
+        }
+        renamed.put(former, kind.name());
+      }
+    }
+    return renamed;
   }
 
   private static Channels withHttpChannels(Config config, Collection<? extends Channel> channels) {

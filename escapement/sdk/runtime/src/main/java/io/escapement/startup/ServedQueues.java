@@ -5,9 +5,12 @@ import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
 import io.escapement.dispatcher.DispatcherException;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.dispatch.DispatchLedger.ReportedKind;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TaskException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +32,8 @@ final class ServedQueues {
 
   private final Map<String, List<String>> byKind = new LinkedHashMap<>();
 
+  private final Set<String> formerNames = new HashSet<>();
+
   private ServedQueues() {}
 
   /** Declares the kinds in the ledger. */
@@ -41,18 +46,31 @@ final class ServedQueues {
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
-    ledger.includeInReports(
-        kinds.stream()
-            .map(
-                kind ->
-                    new DispatchLedger.ReportedKind(kind.source(), kind.name(), kind.isRecurring()))
-            .toList());
+    List<ReportedKind> reported = new ArrayList<>();
+    for (DeclaredKind<?> kind : kinds) {
+      reported.add(new ReportedKind(kind.source(), kind.name(), kind.isRecurring()));
+      kind.formerNames()
+          .forEach(name -> reported.add(new ReportedKind(kind.source(), name, false)));
+      queues.formerNames.addAll(kind.formerNames());
+    }
+    ledger.includeInReports(reported);
     return queues;
   }
 
   void add(String kind, String queue) {
     byKind.merge(
         kind, List.of(queue), (some, more) -> Stream.concat(some.stream(), more.stream()).toList());
+  }
+
+  /** Follows these kinds from where they are now. */
+  QueueFollower follower(DispatchLedger ledger, Config config) {
+    Set<String> names = new HashSet<>(byKind.keySet());
+    names.addAll(formerNames);
+    Key key = Key.DISPATCHER_QUEUES;
+    QueueFollower follower =
+        new QueueFollower(ledger, names, config.isDefault(key) ? null : config.names(key));
+    var unused = follower.get();
+    return follower;
   }
 
   Set<String> all() {

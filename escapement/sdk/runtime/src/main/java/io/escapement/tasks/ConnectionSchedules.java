@@ -4,7 +4,6 @@ import io.escapement.ledger.Limits;
 import io.escapement.ledger.application.ScheduleCalls;
 import io.escapement.ledger.application.ScheduleDeclaration;
 import io.escapement.ledger.application.ScheduleKey;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -35,7 +34,7 @@ final class ConnectionSchedules implements Schedules {
   @Override
   public ScheduleChange define(String name, Record task, Recurrence recurrence) {
     DeclaredKind<?> kind = application.kind(task.getClass());
-    String json = new String(kind.write(task), StandardCharsets.UTF_8);
+    String json = kind.write(task, lender);
     ScheduleDeclaration schedule = recurrence.declaration(application.tenant);
     return ScheduleChange.valueOf(
         call(

@@ -5,39 +5,56 @@ import io.escapement.api.Task;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.Texts;
 import io.escapement.ledger.application.ApplicationCalls;
+import io.escapement.ledger.application.DeclareAnswer;
+import io.escapement.ledger.application.KindCalls;
 import io.escapement.ledger.application.KindDeclaration;
 import io.escapement.ledger.application.KindOverride;
+import io.escapement.ledger.application.KindQueue;
 import io.escapement.ledger.application.ScheduleCalls;
 import io.escapement.ledger.application.ScheduleDeclaration;
 import java.io.IOException;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A record with {@link TaskKind}, together with an application's defaults, codec and schedule for
- * it. Immutable.
+ * it. Thread-safe.
  *
  * @param <T> the record
  */
 public final class DeclaredKind<T extends Record> {
 
+  private static final Logger LOG = LoggerFactory.getLogger(DeclaredKind.class);
+
+  final Payloads<T> payloads;
   private final Class<T> type;
+  private final List<String> formerNames;
   private final PayloadCodec codec;
   private final KindDeclaration declaration;
   private final @Nullable ScheduleDeclaration schedule;
 
   DeclaredKind(
       Class<T> type,
+      @Nullable Type handledAs,
       PayloadCodec codec,
       String source,
       String defaultQueue,
       @Nullable ScheduleDeclaration schedule) {
     this.type = type;
     this.codec = codec;
+    this.payloads = new Payloads<>(type, handledAs, codec);
     this.schedule = schedule;
     TaskKind kind = type.getAnnotation(TaskKind.class);
     if (kind == null) {
@@ -48,6 +65,7 @@ public final class DeclaredKind<T extends Record> {
     try {
       KindDeclaration annotated = KindAttributes.read(kind, source, defaultQueue);
       declaration = codec instanceof KindOverride builtIn ? builtIn.override(annotated) : annotated;
+      formerNames = KindAttributes.formerNames(kind);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "@TaskKind of " + type.getName() + ": " + e.getMessage(), e);
@@ -56,6 +74,11 @@ public final class DeclaredKind<T extends Record> {
 
   public String name() {
     return declaration.name();
+  }
+
+  /** See {@link TaskKind#formerNames}. */
+  public List<String> formerNames() {
+    return formerNames;
   }
 
   public Class<T> type() {
@@ -87,28 +110,22 @@ public final class DeclaredKind<T extends Record> {
   }
 
   T read(byte[] data) {
-    if (data.length == 0) {
-      throw new UnreadablePayloadException(type, "it is empty", null);
-    }
-    T task;
-    try {
-      task = codec.read(data, type);
-    } catch (IOException | RuntimeException e) {
-      throw new UnreadablePayloadException(type, Texts.oneLine(e), e);
-    }
-    if (task == null) {
-      throw new UnreadablePayloadException(type, "it is null", null);
-    }
-    return task;
+    return payloads.read(data);
   }
 
   byte[] write(Record task) {
-    try {
-      return codec.write(task);
-    } catch (IOException | RuntimeException e) {
-      throw new IllegalArgumentException(
-          type.getName() + " can't be written as JSON: " + Texts.oneLine(e), e);
-    }
+    return payloads.write(task, () -> false);
+  }
+
+  /** Borrows a connection only if the record does not arrive as it is. */
+  String write(Record task, ConnectionLender lender) {
+    BooleanSupplier isReadElsewhere =
+        () ->
+            BorrowedCall.run(
+                lender,
+                "look up the kind " + name(),
+                on -> KindCalls.isReadElsewhere(on, source(), name()));
+    return new String(payloads.write(task, isReadElsewhere), StandardCharsets.UTF_8);
   }
 
   /**
@@ -163,14 +180,46 @@ public final class DeclaredKind<T extends Record> {
       if (fault != null) {
         throw new IllegalArgumentException("the schedule of " + name() + " is invalid: " + fault);
       }
-      return ApplicationCalls.declare(
-              connection,
-              declaration,
-              Objects.requireNonNullElse(schedule, ScheduleDeclaration.NONE))
-          .queues();
+      List<KindQueue> before = KindCalls.queues(connection, names());
+      Set<String> queues = new TreeSet<>(declare(connection, name(), schedule, before));
+      for (KindQueue old : before) {
+        queues.add(old.queue());
+        if (old.current() && !old.retired() && !old.kind().equals(name())) {
+          queues.addAll(declare(connection, old.kind(), null, before));
+        }
+      }
+      return List.copyOf(queues);
     } catch (SQLException e) {
       throw new TaskException("can't declare " + this + ": " + ApplicationCalls.explain(e), e);
     }
+  }
+
+  private List<String> declare(
+      Connection connection,
+      String name,
+      @Nullable ScheduleDeclaration times,
+      List<KindQueue> before)
+      throws SQLException {
+    DeclareAnswer answer =
+        ApplicationCalls.declare(
+            connection,
+            declaration.withName(name),
+            Objects.requireNonNullElse(times, ScheduleDeclaration.NONE));
+    for (KindQueue old : before) {
+      if (old.kind().equals(name) && old.current() && !old.queue().equals(answer.queue())) {
+        LOG.warn(
+            "this start has moved the kind {} from the queue {} to {}, for all instances",
+            name,
+            old.queue(),
+            answer.queue());
+      }
+    }
+    return answer.queues();
+  }
+
+  /** The present name, and then the former ones. */
+  List<String> names() {
+    return Stream.concat(Stream.of(name()), formerNames.stream()).toList();
   }
 
   @Override

@@ -6,6 +6,8 @@ import io.escapement.api.TransactionalHandler;
 import io.escapement.event.RecordJson;
 import io.escapement.ledger.Limits;
 import io.escapement.ledger.application.ScheduleDeclaration;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.HashMap;
@@ -70,6 +72,7 @@ public final class JdbcTasks {
   private final PayloadCodec codec;
   private final Map<Class<?>, Recurrence> recurrences;
   private final Set<Class<?>> acrossTenants;
+  private final Map<Class<?>, Type> payloadTypes;
   private final Map<Class<?>, DeclaredKind<?>> kinds = new ConcurrentHashMap<>();
 
   private JdbcTasks(Builder builder) {
@@ -80,6 +83,7 @@ public final class JdbcTasks {
     this.codec = builder.codec == null ? defaultCodec() : builder.codec;
     this.recurrences = Map.copyOf(builder.recurrences);
     this.acrossTenants = Set.copyOf(builder.acrossTenants);
+    this.payloadTypes = Map.copyOf(builder.payloadTypes);
   }
 
   /**
@@ -140,7 +144,10 @@ public final class JdbcTasks {
   public <T extends Record> DeclaredKind<T> kind(Class<T> type) {
     return (DeclaredKind<T>)
         kinds.computeIfAbsent(
-            type, absent -> new DeclaredKind<>(type, codec, source, queue, schedule(type)));
+            type,
+            absent ->
+                new DeclaredKind<>(
+                    type, payloadTypes.get(type), codec, source, queue, schedule(type)));
   }
 
   private @Nullable ScheduleDeclaration schedule(Class<?> type) {
@@ -185,14 +192,20 @@ public final class JdbcTasks {
   private <T extends Record> TransactionalHandler oneRecord(
       Class<T> type, int tasksPerTransaction, RecordHandlers.Work<T> work) {
     return new RecordHandlers.OneRecord<>(
-        kind(type), tasksPerTransaction, acrossTenants.contains(type), work);
+        handledKind(type), tasksPerTransaction, acrossTenants.contains(type), work);
+  }
+
+  private <T extends Record> DeclaredKind<T> handledKind(Class<T> type) {
+    DeclaredKind<T> kind = kind(type);
+    kind.payloads.handledHere();
+    return kind;
   }
 
   /** A {@linkplain BatchHandler handler for lists} of at most {@code tasksPerTransaction} tasks. */
   public <T extends Record> BatchHandler batchHandler(
       Class<T> type, int tasksPerTransaction, RecordWork<List<T>> work) {
     return new RecordHandlers.ManyRecords<>(
-        kind(type), tasksPerTransaction, acrossTenants.contains(type), work);
+        handledKind(type), tasksPerTransaction, acrossTenants.contains(type), work);
   }
 
   /** The settings of {@link JdbcTasks}. */
@@ -202,6 +215,7 @@ public final class JdbcTasks {
 
     private final Map<Class<?>, Recurrence> recurrences = new HashMap<>();
     private final Set<Class<?>> acrossTenants = new HashSet<>();
+    private final Map<Class<?>, Type> payloadTypes = new HashMap<>();
     private String source;
     private String queue;
     private String tenant = "default";
@@ -277,6 +291,22 @@ public final class JdbcTasks {
      */
     public Builder acrossTenants(Class<? extends Record> type) {
       acrossTenants.add(type);
+      return this;
+    }
+
+    /**
+     * Says as which type this application's handler reads a record. A generic record needs it: pass
+     * {@code new TypeReference<Envelope<Card>>() {}.getType()}.
+     *
+     * @param type a record's class, or a record with type arguments
+     */
+    public Builder payloadType(Type type) {
+      Type raw = type instanceof ParameterizedType generic ? generic.getRawType() : type;
+      if (!(raw instanceof Class<?> record) || !record.isRecord()) {
+        throw new IllegalArgumentException(
+            type.getTypeName() + " is not a record; pass the type that has @TaskKind");
+      }
+      payloadTypes.put(record, type);
       return this;
     }
 

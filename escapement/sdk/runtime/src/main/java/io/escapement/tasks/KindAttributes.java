@@ -6,8 +6,11 @@ import io.escapement.ledger.application.KeyDeclaration;
 import io.escapement.ledger.application.KindDeclaration;
 import io.escapement.ledger.application.LimitDeclaration;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a {@link TaskKind}. An {@link IllegalArgumentException} names a wrong attribute. */
@@ -34,6 +37,30 @@ final class KindAttributes {
         key(kind),
         limit(kind),
         kind.publishResult());
+  }
+
+  static List<String> formerNames(TaskKind kind) {
+    List<String> names = Stream.of(kind.formerNames()).map(KindAttributes::checkedName).toList();
+    if (names.isEmpty()) {
+      return names;
+    }
+    if (names.contains(kind.value()) || Set.copyOf(names).size() < names.size()) {
+      throw refusal("formerNames", names, "leave out the present name, and name each only once");
+    }
+    if (kind.concurrency() != UNSET || !kind.rate().isEmpty() || kind.key() == KeyMode.REPLACE) {
+      throw refusal(
+          "formerNames",
+          names,
+          "concurrency, rate and KeyMode.REPLACE don't hold across two names, so keep the kind's former name");
+    }
+    if (kind.key() == KeyMode.ORDERED && kind.keyGroup().isEmpty()) {
+      throw refusal(
+          "formerNames",
+          names,
+          "add keyGroup = \"%s\", so that new tasks don't overtake those of the former name"
+              .formatted(names.getFirst()));
+    }
+    return names;
   }
 
   private static String checkedName(String name) {

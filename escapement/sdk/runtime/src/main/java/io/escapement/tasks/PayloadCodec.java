@@ -1,6 +1,7 @@
 package io.escapement.tasks;
 
 import java.io.IOException;
+import java.lang.reflect.ParameterizedType;
 import org.jspecify.annotations.Nullable;
 
 /** Converts records and results to JSON in UTF-8 and back. Many threads call it at once. */
@@ -14,6 +15,11 @@ public interface PayloadCodec {
    * @return null for JSON's {@code null}
    */
   <T extends Record> @Nullable T read(byte[] json, Class<T> type) throws IOException;
+
+  /** Like {@link #read}, for a record with type arguments. By default, they are ignored. */
+  default @Nullable Record readGeneric(byte[] json, ParameterizedType type) throws IOException {
+    return read(json, ((Class<?>) type.getRawType()).asSubclass(Record.class));
+  }
 
   /** Writes a handler's result. By default, it must be a record. */
   default byte[] writeResult(Object result) throws IOException {

@@ -21,6 +21,12 @@ public @interface TaskKind {
   /** The kind's name, without a slash. Tasks are stored under it, so keep it when you refactor. */
   String value();
 
+  /**
+   * The names that the kind had before. Their waiting tasks run, and {@link Tasks} finds them by
+   * their ids. Keep a name for as long as its ids matter.
+   */
+  String[] formerNames() default {};
+
   /** The queue; by default that of the application. */
   String queue() default "";
 

@@ -172,6 +172,28 @@ class DeclaredKindTest {
   }
 
   @Test
+  void formerNamesAreRefusedWhereAGuaranteeWouldNotHoldAcrossThem() {
+    @TaskKind(value = "a", formerNames = "a")
+    record Itself() {}
+    @TaskKind(value = "a", formerNames = "b", concurrency = 1)
+    record Alone() {}
+    @TaskKind(value = "a", formerNames = "b", rate = "1/1s")
+    record Slow() {}
+    @TaskKind(value = "a", formerNames = "b", key = KeyMode.REPLACE, keyGroup = "b")
+    record Replacing() {}
+    @TaskKind(value = "a", formerNames = "b", key = KeyMode.ORDERED)
+    record Ordered() {}
+    @TaskKind(value = "a", formerNames = "b", key = KeyMode.ORDERED, keyGroup = "b")
+    record InItsGroup() {}
+    assertRefused(() -> SHOP.kind(Itself.class), "leave out the present name");
+    for (var type : List.of(Alone.class, Slow.class, Replacing.class)) {
+      assertRefused(() -> SHOP.kind(type), "keep the kind's former name");
+    }
+    assertRefused(() -> SHOP.kind(Ordered.class), "add keyGroup = \"b\"");
+    assertThat(SHOP.kind(InItsGroup.class).formerNames()).containsExactly("b");
+  }
+
+  @Test
   void aRecurrenceRefusesWhatWouldBeIgnored() {
     Recurrence daily = Recurrence.cron("0 0 * * *");
     assertRefused(() -> daily.anchor(Instant.EPOCH), "a cron expression has none");

@@ -202,3 +202,23 @@ begin
   perform record_action('reset_kind', p_name, p_reason, 'RESET');
 end $$;
 grant execute on function escapement.reset_kind to escapement_operator;
+
+-- The queues in which tasks of some kinds can wait, without the kinds that the login may not claim.
+create or replace function escapement.internal_kind_queues(p_kinds text[])
+returns table (kind text, queue text, is_current boolean, retired boolean)
+language sql stable security definer set search_path = escapement, pg_temp as $$
+  select distinct k.name, r.queue, r.queue = k.queue, k.retired
+  from kind k join route r on r.kind = k.name
+  where k.name = any((select kinds_with_right('claim', p_kinds))::text[]) order by 1, 2;
+$$;
+grant execute on function escapement.internal_kind_queues to escapement_app, escapement_dispatcher;
+
+-- Whether a kind's tasks go to an external channel, or another source than p_source has declared it.
+-- False if the login may not enqueue it.
+create or replace function escapement.internal_is_read_elsewhere(p_source text, p_kind text) returns boolean
+language sql stable security definer set search_path = escapement, pg_temp as $$
+  select may_use_kind('enqueue', p_kind) and (
+    exists (select from kind where name = p_kind and not channels && local_channels())
+    or exists (select from kind_declaration where kind = p_kind and source <> p_source));
+$$;
+grant execute on function escapement.internal_is_read_elsewhere to escapement_app, escapement_operator;

@@ -1,0 +1,34 @@
+package io.escapement.ledger.application;
+
+import io.escapement.ledger.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
+
+/** What an application asks about its kinds. Each call is one statement. */
+public final class KindCalls {
+
+  public static final String QUEUES =
+      "select kind, queue, is_current, retired from escapement.internal_kind_queues(?)";
+
+  private KindCalls() {}
+
+  /** Leaves out kinds that don't exist, or that the login may not claim. */
+  public static List<KindQueue> queues(Connection connection, Collection<String> kinds)
+      throws SQLException {
+    return Sql.list(connection, KindQueue.class, QUEUES, Sql.array("text", kinds));
+  }
+
+  /** Whether a kind's payloads go to an external system, or to another application's handler. */
+  public static boolean isReadElsewhere(Connection connection, String source, String kind)
+      throws SQLException {
+    return Sql.list(
+            connection,
+            Boolean.class,
+            "select escapement.internal_is_read_elsewhere(?, ?)",
+            source,
+            kind)
+        .getFirst();
+  }
+}
