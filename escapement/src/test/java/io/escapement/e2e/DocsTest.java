@@ -138,7 +138,11 @@ class DocsTest {
   void theGuideForExistingApplicationsQuotesTheAcceptanceTests() throws IOException {
     Path tests = Path.of("sdk/spring-boot-starter/acceptance");
     String mail = new GuidePage("guides/channels").text().split("## Send mail", -1)[1];
-    List<String> quotes = quotes(new GuidePage("start/existing").text() + mail);
+    List<String> quotes =
+        quotes(
+            new GuidePage("start/existing").text()
+                + new GuidePage("guides/interceptors").text()
+                + mail);
 
     assertThat(quotes).isNotEmpty();
     assertIn(

@@ -1,5 +1,6 @@
 package io.escapement.e2e.existing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,6 +18,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -30,7 +32,8 @@ final class StoreProcess implements AutoCloseable {
   static final Path SOURCES = Path.of("sdk/spring-boot-starter/acceptance/store");
 
   /** These appear when a garbage collection, a timer or another request has come first. */
-  private static final String BY_CHANCE = "(jvm_gc_|kafka_|http_server_|spring_data_).*";
+  private static final String BY_CHANCE =
+      "(jvm_gc_|kafka_|http_server_|spring_data_|spring_security_).*";
 
   final JavaProcess process;
   private final HttpClient http = HttpClient.newHttpClient();
@@ -135,6 +138,9 @@ final class StoreProcess implements AutoCloseable {
 
   long post(String path, String... headers) throws Exception {
     HttpRequest.Builder request = request(path).POST(HttpRequest.BodyPublishers.noBody());
+    request.header(
+        "Authorization",
+        "Basic " + Base64.getEncoder().encodeToString("user:secret".getBytes(UTF_8)));
     return Long.parseLong(send(headers.length == 0 ? request : request.headers(headers)));
   }
 

@@ -73,7 +73,11 @@ class FirstRunTest {
 
   private static RestClient web(JavaProcess application) {
     application.awaitLine(line -> line.contains("Started "));
-    return RestClient.create("http://127.0.0.1:" + find(application, "started on port (\\d+)"));
+    String password = find(application, "generated security password: (\\S+)");
+    return RestClient.builder()
+        .baseUrl("http://127.0.0.1:" + find(application, "started on port (\\d+)"))
+        .defaultHeaders(headers -> headers.setBasicAuth("user", password))
+        .build();
   }
 
   private static String state(RestClient web, String id) {

@@ -165,7 +165,9 @@ final class ApplicationChannels {
       if (method.channel().equals(channel)) {
         DeclaredKind<?> kind = tasks.get().kind(method.payload());
         Object bean = context.getBean(method.source().beanName());
-        byKind.put(kind.name(), new KindMethod(kind, method.source().on(bean), method.takesCall()));
+        KindMethod call = new KindMethod(kind, method.source().on(bean), method.takesCall());
+        byKind.put(kind.name(), call);
+        kind.formerNames().forEach(former -> byKind.putIfAbsent(former, call));
       }
     }
     return byKind;

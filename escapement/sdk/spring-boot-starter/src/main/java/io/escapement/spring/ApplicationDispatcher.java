@@ -136,7 +136,13 @@ public final class ApplicationDispatcher implements SmartLifecycle {
                     .during(
                         () ->
                             DispatcherStart.run(
-                                fitted, all, with, kinds, tasks.publishes(), this::prepare)));
+                                fitted,
+                                all,
+                                with,
+                                kinds,
+                                tasks.interceptors(),
+                                tasks.publishes(),
+                                this::prepare)));
     failure = null;
   }
 

@@ -1,6 +1,7 @@
 package io.escapement.spring;
 
 import io.escapement.api.TaskHandler;
+import io.escapement.api.TaskInterceptor;
 import io.escapement.boot.ApplicationPool;
 import io.escapement.boot.ApplicationServer;
 import io.escapement.config.Config;
@@ -67,7 +68,11 @@ final class ApplicationTasks implements SmartLifecycle {
   ApplicationTasks(ConfigurableApplicationContext context) {
     this.context = context;
     this.database = SingletonSupplier.of(() -> ApplicationDatabase.of(context).watched());
-    this.jdbc = SingletonSupplier.of(() -> TaskSettings.builder(context).build());
+    this.jdbc =
+        SingletonSupplier.of(
+            () ->
+                TaskSettings.builder(context, BeanMethod.findAll(context.getBeanFactory()))
+                    .build());
     this.tracing = SingletonSupplier.of(() -> TracingSettings.of(context));
   }
 
@@ -133,6 +138,11 @@ final class ApplicationTasks implements SmartLifecycle {
   /** Those of the {@link OnTask} methods, and of {@link ListenerRetries}. */
   List<TaskHandler> handlers() {
     return handlers;
+  }
+
+  /** In Spring's order. */
+  List<TaskInterceptor> interceptors() {
+    return context.getBeanProvider(TaskInterceptor.class).orderedStream().toList();
   }
 
   /** The kinds that name one of some channels. */

@@ -56,33 +56,74 @@ final class JoinedCalls {
 
   /** Lends one connection at a time, to the calling thread. */
   ConnectionLender lender() {
-    return new Lender(application.database());
+    return new Lender(application.database(), false);
+  }
+
+  /**
+   * For a call that waits for a handler. It makes the request give up its connection, because
+   * enough waiting requests would leave the handlers none.
+   */
+  ConnectionLender lenderForWaiting() {
+    return new Lender(application.database(), true);
   }
 
   private static final class Lender implements ConnectionLender {
     private final ApplicationDatabase database;
+    private final boolean waits;
     private boolean own;
     private boolean switchedToAutoCommit;
 
-    Lender(ApplicationDatabase database) {
+    Lender(ApplicationDatabase database, boolean waits) {
       this.database = database;
+      this.waits = waits;
     }
 
     @Override
     public Connection borrow() throws SQLException {
-      // Reuse the ended transaction's connection. Waiting for a second one could hang in a pool
-      // that is exhausted by callers like this.
-      if (TransactionSynchronizationManager.getResource(database.source())
-              instanceof ConnectionHolder holder
-          && EndedTransactions.contains(holder)) {
-        Connection ended = holder.getConnection();
-        switchedToAutoCommit = !ended.getAutoCommit();
-        ended.setAutoCommit(true);
-        return ended;
+      own = false;
+      switchedToAutoCommit = false;
+      ConnectionHolder holder =
+          TransactionSynchronizationManager.getResource(database.source())
+                  instanceof ConnectionHolder bound
+              ? bound
+              : null;
+      boolean ended = holder != null && EndedTransactions.contains(holder);
+      Connection joined = ended ? null : callersConnection(database);
+      if (joined != null) {
+        return joined;
       }
-      Connection joined = callersConnection(database);
-      own = joined == null;
-      return joined == null ? database.withAutoCommit() : joined;
+      // Waiting for a second connection could hang in a pool that is exhausted by callers like
+      // this.
+      Connection idle = idleConnection(holder, ended);
+      if (idle == null) {
+        own = true;
+        return database.withAutoCommit();
+      }
+      switchedToAutoCommit = !idle.getAutoCommit();
+      idle.setAutoCommit(true);
+      return idle;
+    }
+
+    /** A connection that the thread holds outside of a transaction; null if there is none. */
+    private @Nullable Connection idleConnection(@Nullable ConnectionHolder holder, boolean ended)
+        throws SQLException {
+      if (holder != null && (ended || isOfScopeWithoutTransaction(holder))) {
+        return holder.getConnection();
+      }
+      if (TransactionSynchronizationManager.isActualTransactionActive()) {
+        return null;
+      }
+      if (waits) {
+        EntityManagers.releaseIdleConnections(database.source());
+        return null;
+      }
+      return EntityManagers.idleConnection(database.source());
+    }
+
+    /** In a scope such as SUPPORTS, JdbcTemplate keeps its connection until the scope ends. */
+    private static boolean isOfScopeWithoutTransaction(ConnectionHolder holder)
+        throws SQLException {
+      return holder.getConnectionHandle() != null && holder.getConnection().getAutoCommit();
     }
 
     @Override

@@ -28,7 +28,8 @@ record KindFinder(ConfigurableApplicationContext context) {
         }
       }
     }
-    JdbcTasks.Builder builder = TaskSettings.builder(context);
+    JdbcTasks.Builder builder =
+        TaskSettings.builder(context, methods.stream().map(TaskMethod::source).toList());
     methods.forEach(method -> MethodSchedule.addTo(builder, method, context.getBeanFactory()));
     JdbcTasks withSchedules = builder.build();
     for (TaskMethod method : methods) {

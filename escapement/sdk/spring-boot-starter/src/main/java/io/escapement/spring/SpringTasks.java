@@ -62,7 +62,7 @@ final class SpringTasks implements Tasks {
   public <R> Optional<R> awaitResult(
       Class<? extends Record> kind, Object id, Class<R> type, Duration timeout)
       throws InterruptedException, TimeoutException {
-    return application.jdbc().on(calls.lender()).awaitResult(kind, id, type, timeout);
+    return application.jdbc().on(calls.lenderForWaiting()).awaitResult(kind, id, type, timeout);
   }
 
   private <R> R call(Function<Tasks, R> call) {

@@ -2,16 +2,13 @@ package io.escapement.spring;
 
 import io.escapement.config.ConfigException;
 import io.escapement.ledger.dispatch.TransactionRunner;
-import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -19,8 +16,6 @@ import org.springframework.transaction.support.AbstractPlatformTransactionManage
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Runs handlers in transactions of Spring's transaction manager. It sends no statement of its own:
@@ -32,10 +27,6 @@ final class SpringTransactions implements TransactionRunner {
 
   /** The longest timeout that fits into JPA's milliseconds. */
   private static final int NO_TIMEOUT_SECONDS = (int) TimeUnit.DAYS.toSeconds(24);
-
-  private static final boolean JPA =
-      isPresent("org.springframework.orm.jpa.EntityManagerHolder")
-          && isPresent("jakarta.persistence.EntityManager");
 
   private static final ThreadLocal<TransactionStatus> CURRENT = new ThreadLocal<>();
 
@@ -101,10 +92,9 @@ final class SpringTransactions implements TransactionRunner {
     requireCommittable(status);
     status.flush();
     // A listener that waits for the commit may hold entities and change them.
-    if (JPA
-        && TransactionSynchronizationManager.getSynchronizations().stream()
-            .allMatch(EndedTransactions.EndMark.class::isInstance)) {
-      Jpa.detachEntities();
+    if (TransactionSynchronizationManager.getSynchronizations().stream()
+        .allMatch(EndedTransactions.EndMark.class::isInstance)) {
+      EntityManagers.detachEntities();
     }
   }
 
@@ -136,10 +126,6 @@ final class SpringTransactions implements TransactionRunner {
     return new IllegalStateException(
         "the transaction was marked rollback-only, for example by an exception of a @Transactional"
             + " method that the handler caught");
-  }
-
-  private static boolean isPresent(String name) {
-    return ClassUtils.isPresent(name, SpringTransactions.class.getClassLoader());
   }
 
   private static final class Commit implements TransactionSynchronization {
@@ -181,32 +167,6 @@ final class SpringTransactions implements TransactionRunner {
       } catch (SQLException e) {
         LOG.debug("no rollback; the connection is lost", e);
       }
-    }
-  }
-
-  /** Loaded only if the application has JPA. */
-  private static final class Jpa {
-    static void detachEntities() {
-      for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-        if (resource instanceof EntityManagerHolder holder
-            && !hasWorkAtCommit(holder.getEntityManager().getDelegate())) {
-          holder.getEntityManager().clear();
-        }
-      }
-    }
-
-    /**
-     * Hibernate applies optimistic lock modes at the commit, and skips detached entities. JPA can't
-     * tell of such work, so other providers are assumed to have some.
-     */
-    private static boolean hasWorkAtCommit(Object session) {
-      return !Boolean.FALSE.equals(
-          call(call(session, "getActionQueue"), "hasBeforeTransactionActions"));
-    }
-
-    private static @Nullable Object call(@Nullable Object target, String name) {
-      Method method = target == null ? null : ReflectionUtils.findMethod(target.getClass(), name);
-      return method == null ? null : ReflectionUtils.invokeMethod(method, target);
     }
   }
 }

@@ -8,9 +8,14 @@ import io.escapement.tasks.Jackson3Codec;
 import io.escapement.tasks.JdbcTasks;
 import io.escapement.tasks.PayloadCodec;
 import io.escapement.tasks.TimeShift;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import tools.jackson.databind.json.JsonMapper;
@@ -41,6 +46,21 @@ final class TaskSettings {
     apply(environment, "tenant", builder::tenant);
     codec(context).ifPresent(builder::codec);
     context.getBeanProvider(TimeShift.class).ifAvailable(builder::timeShift);
+    return builder;
+  }
+
+  /** Also knows as which types some methods read their records. */
+  static JdbcTasks.Builder builder(ApplicationContext context, List<BeanMethod> methods) {
+    JdbcTasks.Builder builder = builder(context);
+    for (BeanMethod method : methods) {
+      ResolvableType first = method.parameter(0);
+      ResolvableType payload = first.toClass() == List.class ? first.getGeneric(0) : first;
+      if (payload.toClass().isRecord() && !(method.annotation() instanceof OnQuery)) {
+        // The method may be inherited from a generic class.
+        Type type = GenericTypeResolver.resolveType(payload.getType(), method.beanClass());
+        builder.payloadType(type instanceof ParameterizedType ? type : payload.toClass());
+      }
+    }
     return builder;
   }
 

@@ -27,7 +27,7 @@ class GuideSnippetsTest {
 
   /** DocsTest finds the blocks of these pages in applications that are built and run. */
   private static final Set<String> QUOTING_PAGES =
-      Set.of("start/applications", "start/existing", "guides/testing");
+      Set.of("start/applications", "start/existing", "guides/testing", "guides/interceptors");
 
   private static final String IMPORTS =
       """
