@@ -34,6 +34,7 @@
         @if(task.at() != null)<div><dt>${TaskWords.timeLabel(task.status())}</dt><dd>@template.time(at = task.at()) <small>${Display.relative(task.at(), now)}</small></dd></div>@endif
         <div><dt>Source</dt><dd>${task.source()}</dd></div>
         @if(task.key() != null)<div><dt>Key</dt><dd><a href="${Links.tasks(TaskSet.ALL, "tenant", task.tenant(), "key", task.key())}">${task.key()}</a></dd></div>@endif
+        @if(task.subject() != null && task.key() == null)<div><dt>Subject</dt><dd><a href="${Links.tasks(TaskSet.ALL, "tenant", task.tenant(), "subject", task.subject())}">${task.subject()}</a></dd></div>@endif
         @if(task.topic() != null)<div><dt>Topic</dt><dd><a href="${Links.tasks(TaskSet.ALL, "topic", task.topic())}">${task.topic()}</a></dd></div>@endif
         @if(task.targetKey() != null)<div><dt>Target key</dt><dd><a href="${Links.tasks(TaskSet.ALL, "tenant", task.tenant(), "topic", task.topic(), "key", task.targetKey())}">${task.targetKey()}</a></dd></div>@endif
         @if(!task.channel().equals("local"))<div><dt>Channel</dt><dd>${task.channel()}</dd></div>@endif

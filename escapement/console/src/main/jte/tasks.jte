@@ -32,6 +32,7 @@
     <label>Tenant <input name="tenant" value="${filter.tenant()}"></label>
     <label>Source <input name="source" value="${filter.source()}"></label>
     <label>Id begins with <input name="id" value="${filter.idPrefix()}"></label>
+    <label>Subject <input name="subject" value="${filter.subject()}"></label>
     <label>Key <input name="key" value="${filter.key()}"></label>
     <label>Topic <input name="topic" value="${filter.topic()}"></label>
     @if(filter.channel() != null)<label>Channel <input name="channel" value="${filter.channel()}"></label>@endif
@@ -64,7 +65,7 @@
           <tr>
             <td class="request">
               @if(!changes.isEmpty())<input type="checkbox" name="task" value="${TaskWords.key(task)}" aria-label="Select ${task.id()}">@endif
-              <div><a href="${Links.request(task.source(), task.id())}">${task.id()}</a> <small>${task.source()}@if(task.key() != null && task.topic() == null), key ${task.key()}@endif</small></div>
+              <div><a href="${Links.request(task.source(), task.id())}">${task.id()}</a> <small>${task.source()}@if(task.key() != null && task.topic() == null), key ${task.key()}@elseif(task.subject() != null && task.topic() == null), subject ${task.subject()}@endif</small></div>
             </td>
             <td class="when">@template.status(status = task.status())@if(task.copyId() != null) <small><a href="${Links.request(task.source(), task.copyId())}">retried</a></small>@endif</td>
             <td>${task.kind()}@if(!task.channel().equals("local") && task.topic() == null) <small>${task.channel()}</small>@endif</td>

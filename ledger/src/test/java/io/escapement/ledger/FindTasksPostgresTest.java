@@ -109,20 +109,29 @@ class FindTasksPostgresTest {
       };
       TaskFilter filter =
           new TaskFilter(
-              sets[random.nextInt(sets.length)],
-              random.nextInt(3) == 0 ? model.kind() : null,
-              random.nextInt(3) == 0 ? model.tenant() : null,
-              random.nextInt(3) == 0 ? sourceOf(model) : null,
-              random.nextInt(3) == 0
-                  ? model.id().substring(0, 1 + random.nextInt(model.id().length()))
-                  : null,
-              random.nextInt(2) == 0 ? model.key() : null,
-              random.nextInt(6) == 0 ? model.channel() : null,
-              null,
-              null);
+                  sets[random.nextInt(sets.length)],
+                  random.nextInt(3) == 0 ? model.kind() : null,
+                  random.nextInt(3) == 0 ? model.tenant() : null,
+                  random.nextInt(3) == 0 ? sourceOf(model) : null,
+                  random.nextInt(3) == 0
+                      ? model.id().substring(0, 1 + random.nextInt(model.id().length()))
+                      : null,
+                  random.nextInt(2) == 0 ? model.key() : null,
+                  random.nextInt(6) == 0 ? model.channel() : null,
+                  null,
+                  null)
+              .withSubject(random.nextInt(3) == 0 ? model.subject() : null);
       found += compare(filter, 1 + random.nextInt(30)).size();
     }
     assertThat(found).isGreaterThan(500);
+  }
+
+  @Test
+  void aSubjectFindsTheTasksOfAllKinds() {
+    assertThat(
+            compare(TaskFilter.of(TaskSet.ALL).withSubject("k1"), 1).stream()
+                .map(TaskSummary::kind))
+        .contains("work", "step", "note");
   }
 
   @Test
@@ -209,6 +218,7 @@ class FindTasksPostgresTest {
             && (filter.tenant() == null || filter.tenant().equals(task.tenant()))
             && (filter.source() == null || filter.source().equals(sourceOf(task)))
             && (filter.idPrefix() == null || task.id().startsWith(filter.idPrefix()))
+            && (filter.subject() == null || filter.subject().equals(task.subject()))
             && (filter.key() == null || filter.key().equals(task.key()))
             && (filter.channel() == null || filter.channel().equals(task.channel()));
   }

@@ -70,6 +70,8 @@ class RolesPostgresTest {
           entry("advance_keys", Set.of(INGEST, DISPATCHER)),
           entry("schedule_task", Set.of(OPERATOR)),
           entry("internal_replace_task", Set.of(OPERATOR)),
+          entry("internal_schedule_tasks", Set.of(OPERATOR)),
+          entry("internal_list_tasks", Set.of(OPERATOR)),
           entry("cancel_task", Set.of(OPERATOR)),
           entry("reschedule_task", Set.of(OPERATOR)),
           entry("find_task", Set.of(OPERATOR)),

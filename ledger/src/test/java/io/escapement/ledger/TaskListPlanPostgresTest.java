@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the console's pages read costs about the same however many tasks there are. */
+/**
+ * What the console's pages and an application's lists read costs about the same however many tasks
+ * there are.
+ */
 @Tag("long")
 class TaskListPlanPostgresTest {
   /** The second measurement has ten times as many. */
@@ -82,6 +85,39 @@ class TaskListPlanPostgresTest {
     assertThat(sql.buffers("select " + search)).isLessThan(8_000);
   }
 
+  @Test
+  void onlyRequestsWithASubjectOfTheirOwnAreInItsIndex() {
+    String add =
+        """
+        insert into intent (id, namespace, event_id, tenant, kind, subject, content_type, slot, first_task,
+          task_count, value, issued_at, last_issued_at)
+        select id, '/s', id, 'acme', 'work', %s, '%s', 0, id, 1, '', now(), now()
+        from (select nextval('task_id') from generate_series(1, 1000)) n(id)""";
+    String pages = "select pg_relation_size('intent_subject') / 8192";
+    long empty = sql.number(pages);
+    sql.run(add.formatted("null", "application/json"));
+    sql.run(add.formatted("id", "application/vnd.escapement.delayed+json"));
+    assertThat(sql.number(pages)).isEqualTo(empty);
+    sql.run(add.formatted("lpad(id::text, 1024, md5(id::text))", "application/json"));
+    assertThat(sql.number(pages) - empty).as("long subjects take no more room").isBetween(1L, 12L);
+  }
+
+  /** The arguments after the source. The subject "rare" has few tasks, and "hot" ever more. */
+  private static List<String> ownFilters() {
+    return List.of(
+        "p_kinds => null",
+        "'{k3}'",
+        "'{k3}', '{SCHEDULED}'",
+        "'{k3}', '{DONE}'",
+        "'{k3}', '{RUNNING}'",
+        "null, '{QUARANTINED,FAILED}'",
+        "p_subject => 'rare'",
+        "null, '{SCHEDULED}', p_subject => 'rare'",
+        "p_subject => 'hot', p_tenant => 't1'",
+        "'{k0}', p_subject => 'hot', p_after => 'k0/order-5'",
+        "p_subject => 'absent'");
+  }
+
   private static List<String> filters() {
     List<String> filters = new ArrayList<>();
     for (String state :
@@ -96,8 +132,11 @@ class TaskListPlanPostgresTest {
             "'running'",
             "'all'",
             "'all', p_source => '/s2'",
-            "'all', p_id_prefix => 'order-7'",
-            "'quarantined', p_id_prefix => 'order-'",
+            "'all', p_id_prefix => 'k2/order-7'",
+            "'quarantined', p_id_prefix => 'k2/order-'",
+            "'all', p_subject => 'rare'",
+            "'all', p_subject => 'hot'",
+            "'all', p_subject => 'hot', p_tenant => 't1'",
             "'outstanding', p_key => 'hot'"));
     return filters;
   }
@@ -118,7 +157,8 @@ class TaskListPlanPostgresTest {
         from generate_series(%2$d, %3$d) n;
         insert into intent (id, namespace, event_id, tenant, kind, subject, slot, first_task,
           task_count, value, issued_at, last_issued_at)
-        select n, '/s' || n %% 3, 'order-' || n, tenant, kind, case sort when 4 then 'hot' end, 0, n,
+        select n, '/s' || n %% 3, kind || '/order-' || n, tenant, kind,
+               case when sort = 4 then 'hot' when n < 200 then 'rare' when sort > 9 then 's' || n end, 0, n,
                1, '{}', at, at
         from added;
         insert into task (id, intent_id, tenant, kind, channel, queue, slot, bytes, state, due_at,
@@ -151,11 +191,15 @@ class TaskListPlanPostgresTest {
         buffers.put(filter + ", second page", sql.buffers(page(second)));
       }
     }
+    for (String filter : ownFilters()) {
+      String call = "select * from internal_list_tasks('/s1', %s, p_limit => 10)".formatted(filter);
+      buffers.put(call, sql.buffers(call));
+    }
     for (String call :
         List.of(
             "select * from activity()",
             "select * from activity('k3')",
-            "select * from history('/s0', 'order-42')",
+            "select * from history('/s0', 'k2/order-42')",
             "select * from attempts where task = 42",
             CONTROL)) {
       buffers.put(call, sql.buffers(call));

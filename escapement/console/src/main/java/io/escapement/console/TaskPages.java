@@ -38,15 +38,16 @@ final class TaskPages {
    */
   static TaskFilter filter(Form form) throws HttpError {
     return new TaskFilter(
-        form.text("state").isEmpty() ? TaskSet.SCHEDULED : form.choice("state", TaskSet.class),
-        form.optionalExact("kind"),
-        form.optionalExact("tenant"),
-        form.optionalExact("source"),
-        form.text("id").isEmpty() ? form.optionalExact("id") : form.text("id"),
-        form.optionalExact("key"),
-        form.optionalExact("channel"),
-        form.optionalExact("failure"),
-        form.optionalExact("topic"));
+            form.text("state").isEmpty() ? TaskSet.SCHEDULED : form.choice("state", TaskSet.class),
+            form.optionalExact("kind"),
+            form.optionalExact("tenant"),
+            form.optionalExact("source"),
+            form.text("id").isEmpty() ? form.optionalExact("id") : form.text("id"),
+            form.optionalExact("key"),
+            form.optionalExact("channel"),
+            form.optionalExact("failure"),
+            form.optionalExact("topic"))
+        .withSubject(form.optionalExact("subject"));
   }
 
   Page list(Form form) throws HttpError {

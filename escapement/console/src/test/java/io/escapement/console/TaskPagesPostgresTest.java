@@ -174,6 +174,20 @@ class TaskPagesPostgresTest {
   }
 
   @Test
+  void aSubjectFindsTasksOfAnyKindAndStaysText() {
+    console.run(
+        """
+        select submit('/shop', kind || n, 'north', kind, '{}', '<i>"17"')
+        from unnest('{print,call}'::text[]) kind, generate_series(1, 30) n""");
+    String list = "/tasks?state=all&subject=%3Ci%3E%2217%22";
+    assertThat(idsOf(list)).hasSize(60).contains("print1", "call30");
+    assertThat(console.get(list)).contains("subject &lt;i&gt;").doesNotContain("<i>");
+    assertThat(console.get("/request?source=/shop&id=call1"))
+        .contains("subject=%3Ci%3E%2217%22")
+        .doesNotContain("<i>");
+  }
+
+  @Test
   void aFilterKeepsTheSpacesOfItsValues() {
     console.run(
         """
@@ -182,7 +196,7 @@ class TaskPagesPostgresTest {
           submit('/shop', 'spaced', 'north', 'print', '{}', 'k ')""");
     assertThat(idsOf("/tasks?state=all&key=k+")).containsExactly("spaced");
     assertThat(idsOf("/tasks?state=all&id=+plain+")).containsExactly("plain");
-    for (String field : List.of("kind", "tenant", "source", "id", "key")) {
+    for (String field : List.of("kind", "tenant", "source", "id", "subject", "key")) {
       assertThat(console.submit("/tasks", "change=CANCEL&all=yes&state=all&" + field + "=+"))
           .contains("applies to none");
     }

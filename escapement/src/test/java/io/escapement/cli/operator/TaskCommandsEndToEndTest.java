@@ -89,6 +89,21 @@ class TaskCommandsEndToEndTest {
   }
 
   @Test
+  void aSubjectSelectsTasksAndUndecidedRequestsOfAnyKind() throws Exception {
+    db.execute(
+        """
+        select escapement.submit('/shop', 'task-' || i, 'acme', 'work', '{}', 'customer-' || i),
+          escapement.enqueue('/shop', 'request-' || i, 'work', '{}', 'acme', null, 'customer-' || i)
+        from generate_series(17, 18) i""");
+    assertThat(run("cancel", "--subject", "customer-17", "--yes", "--reason", "left").exit())
+        .isZero();
+    assertThat(ids("--state", "cancelled")).containsExactly("task-17");
+    assertThat(db.column("select event_id from escapement.enqueued where cancelled"))
+        .containsExactly("request-17");
+    assertThat(ids("--subject", "customer-17")).containsExactly("task-17");
+  }
+
+  @Test
   void theJsonHasItsDocumentedFields() throws Exception {
     JsonNode page = new ObjectMapper().readTree(run("tasks", "--json", "--tenant=north").out());
     assertThat(page.get("next").isNull()).isTrue();
@@ -97,8 +112,8 @@ class TaskCommandsEndToEndTest {
             String.join(
                 " ", page.at("/tasks/0").properties().stream().map(Map.Entry::getKey).toList()))
         .isEqualTo(
-            "task source id kind tenant channel queue key topic targetKey state attempt at acceptedAt"
-                + " cancelRequested outcome detail");
+            "task source id kind tenant channel queue subject key topic targetKey state attempt at"
+                + " acceptedAt cancelRequested outcome detail");
   }
 
   @Test

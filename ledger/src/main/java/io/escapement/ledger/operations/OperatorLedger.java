@@ -210,14 +210,15 @@ public class OperatorLedger extends ReadLedger {
           call(
                   Long.class,
                   by,
-                  "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?, ?)",
+                  "select escapement.internal_cancel_undecided(?, ?, ?, ?, ?, ?, ?, ?)",
                   filter.kind(),
                   filter.tenant(),
                   filter.source(),
                   filter.idPrefix(),
                   filter.key(),
                   by.reason(),
-                  filter.topic())
+                  filter.topic(),
+                  filter.subject())
               .getFirst();
       total += found;
       // A full batch cancels fewer if ingest has decided some meanwhile, so repeat above half.

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *     key
  * @param failure the id of a row of {@code failures()}; one of the task's attempts failed that way
  * @param topic the target topic of records, or a prefix followed by {@code *}
+ * @param subject the subject of a request of any kind, but not that of a delayed record
  * @param targetKeys whether a key without a topic also matches the target keys and ids of records
  */
 public record TaskFilter(
@@ -22,6 +23,7 @@ public record TaskFilter(
     @Nullable String channel,
     @Nullable String failure,
     @Nullable String topic,
+    @Nullable String subject,
     boolean targetKeys) {
 
   public TaskFilter(
@@ -34,13 +36,18 @@ public record TaskFilter(
       @Nullable String channel,
       @Nullable String failure,
       @Nullable String topic) {
-    this(state, kind, tenant, source, idPrefix, key, channel, failure, topic, false);
+    this(state, kind, tenant, source, idPrefix, key, channel, failure, topic, null, false);
+  }
+
+  public TaskFilter withSubject(@Nullable String other) {
+    return new TaskFilter(
+        state, kind, tenant, source, idPrefix, key, channel, failure, topic, other, targetKeys);
   }
 
   /** For lists. A change must name the topic, because a key may mean something else in each. */
   public TaskFilter withTargetKeys() {
     return new TaskFilter(
-        state, kind, tenant, source, idPrefix, key, channel, failure, topic, true);
+        state, kind, tenant, source, idPrefix, key, channel, failure, topic, subject, true);
   }
 
   public static TaskFilter of(TaskSet state) {
@@ -49,6 +56,6 @@ public record TaskFilter(
 
   public TaskFilter in(TaskSet other) {
     return new TaskFilter(
-        other, kind, tenant, source, idPrefix, key, channel, failure, topic, targetKeys);
+        other, kind, tenant, source, idPrefix, key, channel, failure, topic, subject, targetKeys);
   }
 }

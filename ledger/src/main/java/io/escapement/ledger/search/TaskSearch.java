@@ -19,7 +19,7 @@ public final class TaskSearch {
       """
       s.task, s.namespace, s.event_id, s.tenant, s.kind, s.channel, s.queue, s.key, s.status,
         s.attempt, s.at, s.accepted_at, s.cancel_requested, s.outcome, s.detail, s.copy_id,
-      s.has_followers, s.topic, s.target_key""";
+      s.has_followers, s.topic, s.target_key, s.subject""";
 
   private record Found(List<Long> tasks, @Nullable String next) {}
 
@@ -105,7 +105,7 @@ public final class TaskSearch {
             select tasks, next_page from escapement.find_tasks(p_state => ?, p_kind => ?,
               p_tenant => ?, p_source => ?, p_id_prefix => ?, p_key => ?, p_channel => ?,
               p_failure => ?, p_after => ?, p_limit => ?, p_topic => ?,
-              p_target_keys => ?)""",
+              p_target_keys => ?, p_subject => ?)""",
             filter.state().word(),
             filter.kind(),
             filter.tenant(),
@@ -117,7 +117,8 @@ public final class TaskSearch {
             after,
             limit,
             filter.topic(),
-            filter.targetKeys())
+            filter.targetKeys(),
+            filter.subject())
         .get(0);
   }
 }

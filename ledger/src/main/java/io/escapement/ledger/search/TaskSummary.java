@@ -35,4 +35,5 @@ public record TaskSummary(
     @Nullable String copyId,
     boolean hasFollowers,
     @Nullable String topic,
-    @Nullable String targetKey) {}
+    @Nullable String targetKey,
+    @Nullable String subject) {}

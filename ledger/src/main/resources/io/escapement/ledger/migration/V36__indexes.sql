@@ -17,3 +17,12 @@ create index concurrently task_cancellable_record on escapement.task (record_due
 drop index concurrently if exists escapement.deferred_order;
 create index concurrently deferred_order on escapement.deferred (topic_id, partition, due_at, (task_id + 0));
 drop index concurrently if exists escapement.deferred_due;
+
+-- For searches by subject. A subject can be long, so they hold its hash. The subject of a delayed
+-- record is only its key, so it gets no entry; the condition is that of is_delayed().
+drop index concurrently if exists escapement.intent_subject;
+create index concurrently intent_subject on escapement.intent (hashtextextended(subject, 0), tenant, (-id))
+  where subject is not null and (content_type = 'application/vnd.escapement.delayed+json') is not true;
+drop index concurrently if exists escapement.enqueued_subject;
+create index concurrently enqueued_subject on escapement.enqueued (hashtextextended(subject, 0))
+  where subject is not null;

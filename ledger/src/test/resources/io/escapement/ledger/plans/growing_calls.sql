@@ -65,6 +65,10 @@ select enqueue('/s', 'a', 'work', 'x', 'acme'), enqueue('/s', 'b', 'other', 'x',
 select find_task('/s', id, 'work') from unnest('{running,deferred,failed,undecided}'::text[]) id
 select task_result('/s', id, 'work') from unnest('{done,undecided}'::text[]) id
 select schedule_task('/s', 'reused', 'work', 'x', 'acme')
+select internal_schedule_tasks('/s', '{work/1,work/1,other/2,reused,done}', '{work,work,other,work,work}', '{x,x,x,x,x}', '{acme,acme,acme,acme,acme}')
+select internal_schedule_tasks('/s', '{work/1~0123456789abcde,other/2}', '{work,other}', '{x,x}', '{acme,acme}', '{anna,anna}')
+select internal_list_tasks('/s', '{work}', s::text[], p_limit => 2) from unnest(array[null, '{SCHEDULED}', '{UNKNOWN,QUARANTINED,FAILED}']) s
+select internal_list_tasks('/s', '{work}', p_tenant => t, p_subject => s, p_limit => 2) from unnest('{acme,null}'::text[]) t, unnest('{anna,nobody}'::text[]) s
 select reschedule_task('/s', id, 'work', now()) from unnest('{timer,deferred,a}'::text[]) id
 select cancel_task('/s', id, 'work') from unnest('{timer,running,a}'::text[]) id
 do $$ begin perform cancel('/other', 'a'); exception when sqlstate '28000' then end $$
@@ -240,5 +244,6 @@ select find_tasks(s, 'call', p_limit => 2) from unnest('{retrying,parked}'::text
 select find_tasks('scheduled', 'work', p_after => 'withheld:(0,0,,,)', p_limit => 2)
 select find_tasks('running', p_limit => 2) -- task_leased
 select find_tasks('outstanding', 'ordered', 'acme', p_key => 'busy-key', p_limit => 2) -- keyed_task
+select find_tasks('all', p_tenant => t, p_subject => s, p_limit => 2) from unnest('{acme,null}'::text[]) t, unnest('{busy-key,nobody}'::text[]) s
 select find_tasks('all', p_source => '/s', p_limit => 2)
 select find_tasks('all', p_id_prefix => 'note', p_limit => 2)

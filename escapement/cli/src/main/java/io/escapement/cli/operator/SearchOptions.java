@@ -44,6 +44,12 @@ final class SearchOptions {
   private @Nullable String idPrefix;
 
   @Option(
+      names = "--subject",
+      paramLabel = "SUBJECT",
+      description = "Only tasks with this subject, of any kind.")
+  private @Nullable String subject;
+
+  @Option(
       names = "--key",
       paramLabel = "KEY",
       description = "Only tasks with this key. With --topic, it is the records' target key.")
@@ -80,7 +86,7 @@ final class SearchOptions {
 
   /** Whether it looks for certain requests, rather than for a class of tasks. */
   boolean namesRequests() {
-    return source != null || idPrefix != null || key != null;
+    return source != null || idPrefix != null || subject != null || key != null;
   }
 
   @Nullable String after() {
@@ -97,7 +103,8 @@ final class SearchOptions {
               }
             });
     TaskSet set = state == null ? defaultState : parse(state);
-    return new TaskFilter(set, kind, tenant, source, idPrefix, key, channel, failure, topic);
+    return new TaskFilter(set, kind, tenant, source, idPrefix, key, channel, failure, topic)
+        .withSubject(subject);
   }
 
   private static TaskSet parse(String word) {
@@ -128,6 +135,7 @@ final class SearchOptions {
     given.computeIfAbsent("--tenant", flag -> tenant);
     given.computeIfAbsent("--source", flag -> source);
     given.computeIfAbsent("--id-prefix", flag -> idPrefix);
+    given.computeIfAbsent("--subject", flag -> subject);
     given.computeIfAbsent("--key", flag -> key);
     given.computeIfAbsent("--topic", flag -> topic);
     given.computeIfAbsent("--channel", flag -> channel);

@@ -16,9 +16,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "tasks",
     description = {
-      "Lists tasks by state, kind, tenant, source, id, key or topic.",
-      "Without --state, it lists outstanding tasks; with --source, --id-prefix or --key, finished"
-          + " ones too."
+      "Lists tasks by state, kind, tenant, source, id, subject, key or topic.",
+      "Without --state, it lists outstanding tasks; with --source, --id-prefix, --subject or --key,"
+          + " finished ones too."
     })
 public final class TasksCommand extends ConfiguredCommand {
 

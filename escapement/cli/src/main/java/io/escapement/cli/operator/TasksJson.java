@@ -28,6 +28,7 @@ final class TasksJson {
           .put("tenant", task.tenant())
           .put("channel", task.channel())
           .put("queue", task.queue())
+          .put("subject", task.subject())
           .put("key", task.key())
           .put("topic", task.topic())
           .put("targetKey", task.targetKey())

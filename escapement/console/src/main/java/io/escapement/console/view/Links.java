@@ -58,6 +58,7 @@ public final class Links {
     fields.put("tenant", Display.orEmpty(filter.tenant()));
     fields.put("source", Display.orEmpty(filter.source()));
     fields.put("id", Display.orEmpty(filter.idPrefix()));
+    fields.put("subject", Display.orEmpty(filter.subject()));
     fields.put("key", Display.orEmpty(filter.key()));
     fields.put("topic", Display.orEmpty(filter.topic()));
     fields.put("channel", Display.orEmpty(filter.channel()));

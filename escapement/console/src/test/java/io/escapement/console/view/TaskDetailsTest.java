@@ -34,6 +34,7 @@ class TaskDetailsTest {
             null,
             false,
             null,
+            null,
             null);
     List<HistoryEntry> history = List.of(new HistoryEntry(NOW, state, 7L, null, detail));
     return TaskDetails.of(task, history, List.of(), new Delays(List.of(), List.of(), NOW))

@@ -75,7 +75,10 @@ public final class TaskOptions {
         id, due, expires, Arguments.text("tenant", tenant, Limits.TENANT_BYTES), subject, replaces);
   }
 
-  /** What the task is about, for handlers and channels: the CloudEvent's {@code subject}. */
+  /**
+   * What the task is about, for handlers, channels and {@linkplain TaskQuery#subject lists}: the
+   * CloudEvent's {@code subject}.
+   */
   public TaskOptions subject(String subject) {
     return new TaskOptions(
         id,

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A task as the caller's transaction saw it.
@@ -31,22 +32,40 @@ public final class TaskStatus<T extends Record> {
     CANCELLED
   }
 
-  private final DeclaredKind<T> kind;
+  private final @Nullable DeclaredKind<? extends T> kind;
   private final String id;
   private final State state;
   private final StoredRequest stored;
   private final Duration shift;
 
-  TaskStatus(DeclaredKind<T> kind, String id, State state, StoredRequest stored, Duration shift) {
+  TaskStatus(
+      @Nullable DeclaredKind<? extends T> kind, String id, StoredRequest stored, Duration shift) {
     this.kind = kind;
     this.id = id;
-    this.state = state;
+    this.state = stateOf(stored);
     this.stored = stored;
     this.shift = shift;
   }
 
+  static State stateOf(StoredRequest stored) {
+    return stored.state().equals("NEW") ? State.SCHEDULED : State.valueOf(stored.state());
+  }
+
   public String id() {
     return id;
+  }
+
+  /** The name of the kind under which the task is stored. */
+  public String kind() {
+    return stored.kind();
+  }
+
+  /**
+   * The record of its kind, as {@code cancel} and {@code find} take it. It is empty only in a list
+   * of all kinds that has {@linkplain TaskQuery#readAs no record} for this one.
+   */
+  public Optional<Class<? extends T>> type() {
+    return kind == null ? Optional.empty() : Optional.of(kind.type());
   }
 
   public State state() {
@@ -57,8 +76,14 @@ public final class TaskStatus<T extends Record> {
    * Reads the payload.
    *
    * @throws UnreadablePayloadException if it does not fit the record
+   * @throws IllegalStateException if it has no {@link #type}
    */
   public T task() {
+    if (kind == null) {
+      throw new IllegalStateException(
+          "the list has no record for the kind %s; pass it to TaskQuery.readAs, or check type()"
+              .formatted(kind()));
+    }
     return kind.read(Objects.requireNonNullElse(stored.data(), new byte[0]));
   }
 
@@ -87,6 +112,6 @@ public final class TaskStatus<T extends Record> {
 
   @Override
   public String toString() {
-    return kind.name() + "/" + id + ": " + state + dueAt().map(due -> ", due " + due).orElse("");
+    return kind() + "/" + id + ": " + state + dueAt().map(due -> ", due " + due).orElse("");
   }
 }

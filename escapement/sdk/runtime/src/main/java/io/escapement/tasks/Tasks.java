@@ -2,12 +2,14 @@ package io.escapement.tasks;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
 /**
  * Schedules and changes tasks. Each call is one statement in the caller's transaction, and takes
- * effect with its commit. Only {@link #awaitResult} repeats its statement.
+ * effect with its commit. {@link #awaitResult} repeats its statement; {@link #scheduleAll} and
+ * {@link #list} rarely do.
  *
  * <p>A task is a record with {@link TaskKind}. Its id is a string, a whole number, a UUID or an
  * enum constant, and is unique within the kind and the application. Ids are compared as text.
@@ -31,6 +33,20 @@ public interface Tasks {
   ScheduledTask schedule(Record task, TaskOptions options);
 
   /**
+   * Does what {@link #schedule(Record, TaskOptions)} would do for each task in turn, but with one
+   * statement. The tasks may have different kinds. If the call throws, it has scheduled none. The
+   * default implementation is only a loop, and promises neither.
+   *
+   * @param tasks at most 10,000, with at most 64 MiB of payloads
+   * @return an answer for each task, in their order
+   * @throws TaskConflictException if an id is known, or occurs earlier in the list, with other
+   *     data, tenant or subject
+   */
+  default List<ScheduledTask> scheduleAll(List<NewTask> tasks) {
+    return tasks.stream().map(one -> schedule(one.task(), one.options())).toList();
+  }
+
+  /**
    * Schedules a new task under an id that may be known. The id's earlier task is {@linkplain
    * #cancel cancelled}, unless it has ended or this thread is running it. From then on, the id
    * means the new task. Locks the id until the caller's transaction ends.
@@ -52,6 +68,14 @@ public interface Tasks {
 
   /** Looks a task up, without locking it. Ended tasks are found until the ledger deletes them. */
   <T extends Record> Optional<TaskStatus<T>> find(Class<T> kind, Object id);
+
+  /**
+   * Reads a page of the tasks that {@link #find} would find, without locking them. A task keeps its
+   * place in the list whatever happens to it, so you can change tasks between pages.
+   */
+  default <T extends Record> TaskList<T> list(TaskQuery<T> query) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not list tasks");
+  }
 
   /**
    * Reads what a task's handler has returned; empty unless the task is done and has a result.

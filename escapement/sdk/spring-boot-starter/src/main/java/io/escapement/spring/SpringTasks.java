@@ -1,16 +1,22 @@
 package io.escapement.spring;
 
 import io.escapement.tasks.Cancellation;
+import io.escapement.tasks.DeclaredKind;
+import io.escapement.tasks.NewTask;
 import io.escapement.tasks.Rescheduling;
 import io.escapement.tasks.ScheduledTask;
+import io.escapement.tasks.TaskList;
 import io.escapement.tasks.TaskOptions;
+import io.escapement.tasks.TaskQuery;
 import io.escapement.tasks.TaskStatus;
 import io.escapement.tasks.Tasks;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** {@link Tasks} in the caller's Spring transaction. */
 final class SpringTasks implements Tasks {
@@ -34,6 +40,17 @@ final class SpringTasks implements Tasks {
   }
 
   @Override
+  public List<ScheduledTask> scheduleAll(List<NewTask> all) {
+    // One after the other: outside of a transaction, nested calls would each hold a connection.
+    all.stream()
+        .map(one -> one.task().getClass())
+        .distinct()
+        .filter(type -> application.undeclared(type) != null)
+        .forEach(type -> calls.runWithKind(type, connection -> type));
+    return call(tasks -> application.tracing().during(() -> tasks.scheduleAll(all)));
+  }
+
+  @Override
   public Cancellation cancel(Class<? extends Record> kind, Object id) {
     return call(tasks -> tasks.cancel(kind, id));
   }
@@ -51,6 +68,22 @@ final class SpringTasks implements Tasks {
   @Override
   public <T extends Record> Optional<TaskStatus<T>> find(Class<T> kind, Object id) {
     return call(tasks -> tasks.find(kind, id));
+  }
+
+  @Override
+  public <T extends Record> TaskList<T> list(TaskQuery<T> query) {
+    return call(tasks -> tasks.list(query.readAs(ownRecords())));
+  }
+
+  /** The records that the application handles or sends; none before it has started. */
+  private List<Class<? extends Record>> ownRecords() {
+    Stream<DeclaredKind<?>> handled =
+        application.handlers().stream()
+            .filter(MethodHandler.class::isInstance)
+            .map(handler -> ((MethodHandler) handler).declaredKind());
+    return Stream.concat(handled, application.kindsOn(channel -> true).stream())
+        .<Class<? extends Record>>map(DeclaredKind::type)
+        .toList();
   }
 
   @Override

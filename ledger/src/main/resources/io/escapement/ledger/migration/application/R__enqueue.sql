@@ -68,28 +68,36 @@ language sql volatile set search_path = escapement, pg_temp as $$
     true)::bigint);
 $$;
 
--- Checks and inserts requests that have one source, kind, tenant and time of issue.
+-- Checks and inserts requests that have one source and time of issue, in their order.
 create or replace function escapement.enqueue_requests(p_requests escapement.request[])
 returns void
 language plpgsql set search_path = escapement, pg_temp set plan_cache_mode = force_generic_plan
 as $$
 declare
   r request := p_requests[1];
+  v_names text[];
+  v_kinds kind[]; -- by index in v_names
   v_fault text;
   f record;
 begin
   perform require_source(r.source);
-  select k, l into f from ledger l left join kind k on k.name = r.kind and not k.retired;
-  if (f.k).name is not null then
-    perform require_kind('enqueue', r.kind);
-  end if;
   foreach r in array p_requests loop
+    if array_position(v_names, r.kind) is null then
+      select k, l into f from ledger l left join kind k on k.name = r.kind and not k.retired;
+      if (f.k).name is not null then
+        perform require_kind('enqueue', r.kind);
+      end if;
+      v_names := v_names || r.kind;
+      v_kinds := v_kinds || f.k;
+    else
+      f.k := v_kinds[array_position(v_names, r.kind)];
+    end if;
     v_fault := coalesce(tenant_fault(r.tenant), fault_of(r, f.k, f.l, r.issued), case
       when obstacle_of(r, f.k, f.l, r.issued) = 'oversize'
         then concat('data: more than ', (f.l).max_payload_bytes, ' bytes')
       when octet_length(r.content_type) > 1024 then 'content type: more than 1024 bytes' end);
     if v_fault is not null then
-      raise exception '%', concat(case when r.ord > 1 then
+      raise exception '%', concat(case when r.ord > 1 or cardinality(p_requests) > 1 then
         concat('request ', quote_nullable(r.event_id), ': ') end, v_fault) using errcode = '22023';
     elsif (f.k).topics is not null then
       perform require_topic(r.kind, r.content_type, r.value);
@@ -98,10 +106,10 @@ begin
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,
     content_type, value, traceparent, baggage, key_hash, enqueued_at)
   select source, event_id, tenant, kind, subject, from_micros(due), from_micros(expires),
-         max_attempts, content_type, value, traceparent, baggage, coalesce(enqueued_key_hash(f.k, subject),
-           case when (f.k).topics is not null then record_key_of(tenant, kind, content_type, value) end),
-         case when (f.k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
-  from unnest(p_requests);
+         max_attempts, content_type, value, traceparent, baggage, coalesce(enqueued_key_hash(k, subject),
+           case when (k).topics is not null then record_key_of(tenant, kind, content_type, value) end),
+         case when (k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
+  from unnest(p_requests), lateral (select v_kinds[array_position(v_names, kind)]) n(k);
 end $$;
 
 -- Requests work in the caller's transaction. After a commit, ingest decides the request like a

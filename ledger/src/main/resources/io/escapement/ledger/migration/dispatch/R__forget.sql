@@ -93,9 +93,10 @@ begin
   v_ids := array(
     select i.id from intent i, ended_before(i, v_before + interval '1 hour') e
     where i.id = any(v_old) and i.last_issued_at < v_before and e.ended for update of i skip locked);
+  -- For an empty array, the planner may read any partial index whole.
   v_ids := array(
     select i.id from intent i
-    where i.id = any(v_ids) and not exists (
+    where i.id = any(v_ids) and v_ids <> '{}' and not exists (
       select from (select unnest(i.retried) union all
                    select generate_series(i.first_task, i.first_task + i.task_count - 1)) t(id)
       where not exists (select from task where id = t.id for update skip locked)
@@ -103,19 +104,18 @@ begin
           and not exists (select from keyed_task where task_id = t.id for update skip locked)));
   -- A retry may have been committed before the locks.
   v_ids := array(
-    select i.id from intent i where i.id = any(v_ids) and not exists (
+    select i.id from intent i where i.id = any(v_ids) and v_ids <> '{}' and not exists (
       select from enqueued where source = i.namespace and event_id = i.event_id offset 0));
   v_tasks := array(
     select unnest(retried || array(select generate_series(first_task, first_task + task_count - 1)))
-    from intent where id = any(v_ids));
+    from intent where id = any(v_ids) and v_ids <> '{}');
   delete from attempt where task_id = any(v_tasks);
-  -- For an empty array, the planner may read any partial index whole.
   delete from effect where task_id = any(v_tasks) and v_tasks <> '{}';
   delete from keyed_task where task_id = any(v_tasks);
   with gone as (delete from task where id = any(v_tasks) and v_tasks <> '{}' returning state)
   insert into release_slip (state, tasks, bytes)
   select state, -count(*), 0 from gone group by state;
-  delete from intent where id = any(v_ids);
+  delete from intent where id = any(v_ids) and v_ids <> '{}';
   delete from intent_source where intent_id = any(v_ids);
 
   with actions as (

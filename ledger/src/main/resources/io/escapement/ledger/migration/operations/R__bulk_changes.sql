@@ -34,12 +34,14 @@ grant execute on function escapement.internal_lock_tasks to escapement_operator;
 -- latest 10,000 of them, and returns how many.
 drop function if exists escapement.internal_cancel_undecided(text, text, text, text, text, text);
 create or replace function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text,
-  p_id_prefix text, p_key text, p_reason text, p_topic text default null) returns bigint
+  p_id_prefix text, p_key text, p_reason text, p_topic text default null, p_subject text default null)
+returns bigint
 language sql security definer set search_path = escapement, pg_temp as $$
   with matching as materialized (
     select id from enqueued e
     where not cancelled and (kind = p_kind and tenant = p_tenant and source = p_source
         and starts_with(event_id, p_id_prefix)) is not false
+      and (p_subject is null or subject = p_subject and is_delayed(content_type) is not true)
       and case when p_topic is null then p_key is null or subject = p_key and key_hash is not null
                when kind in (select name from kind where topics is not null) then (
                  select covers_kind(p_topic, target[1]) and (p_key is null or target[2] = p_key)

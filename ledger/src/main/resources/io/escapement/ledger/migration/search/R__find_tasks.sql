@@ -2,7 +2,8 @@
 -- section in which an earlier page has ended.
 drop function if exists escapement.list_sections(escapement.task_filter, text),
   escapement.matching_entries(escapement.list_entry[], escapement.task_filter, int);
-create or replace function escapement.list_sections(f escapement.task_filter, p_topic text, p_resumed text)
+create or replace function escapement.list_sections(f escapement.task_filter, p_topic text, p_subject text,
+  p_resumed text)
 returns text[]
 language plpgsql stable set search_path = escapement, pg_temp as $$
 declare
@@ -22,6 +23,8 @@ begin
   if c_sections is null then
     raise exception 'state: % is none of all, outstanding, waiting, due, scheduled, running, retrying, parked, quarantined, finished, done, failed, cancelled and suppressed',
       to_json(cut(f.state, 255)) using errcode = '22023';
+  elsif p_subject is not null then
+    return '{subject}';
   elsif f.key is not null and c_sections = '{ended}' then
     return c_sections;
   elsif f.key is not null and p_topic not like '%*' then
@@ -78,7 +81,7 @@ begin
                  when f.key is null then true
                  when t.key_hash is not null and i.subject = f.key
                  -- The section "key" has them all, except the records whose subject belongs to their source.
-                 then p_section in ('key', 'ended') or t.record_due is not null
+                 then p_section in ('key', 'ended', 'subject') or t.record_due is not null
                    and t.key_hash <> (select key_of(k, t.tenant, f.key) from kind k where name = t.kind)
                  else p_target_keys and t.record_due is not null and (is_record_for(t, null, f.key)
                    or i.subject = 'escapement-id:' || t.record_topic || '/' || f.key) end
@@ -100,6 +103,7 @@ end $$;
 -- status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
 -- p_topic is the target topic of records, or a prefix followed by *. With it, p_key is their target key.
 -- Without it, p_key is a request's subject, and with p_target_keys also a record's target key or escapement-id.
+-- p_subject is the subject of a request of any kind, but not that of a delayed record.
 --
 -- A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 -- Unless next_page is null, pass it as p_after with the same filters to go on.
@@ -108,7 +112,7 @@ create or replace function escapement.find_tasks(p_state text default 'all', p_k
   p_tenant text default null, p_source text default null, p_id_prefix text default null,
   p_key text default null, p_channel text default null, p_failure text default null,
   p_after text default null, p_limit int default 50, p_topic text default null,
-  p_target_keys boolean default false)
+  p_target_keys boolean default false, p_subject text default null)
 returns table (tasks bigint[], next_page text)
 language plpgsql stable security definer set search_path = escapement, pg_temp
   set enable_mergejoin = off set jit = off
@@ -119,7 +123,7 @@ declare
   f constant task_filter := (lower(coalesce(p_state, 'all')), p_kind, p_tenant, p_source,
     nullif(p_id_prefix, ''), p_key, p_channel, p_failure);
   c_resumed constant text := split_part(p_after, ':', 1);
-  c_sections constant text[] := list_sections(f, p_topic, c_resumed);
+  c_sections constant text[] := list_sections(f, p_topic, p_subject, c_resumed);
   v_records task_filter := f;
   v_first int := case when p_after is null then 1 else array_position(c_sections, c_resumed) end;
   v_section text;
@@ -148,6 +152,7 @@ begin
       v_entries := case v_section
         when 'requests' then request_entries(f, v_after, v_step)
         when 'notifications' then notification_entries(f, v_after, v_step)
+        when 'subject' then subject_entries(p_subject, f.tenant, v_after, v_step)
         when 'record' then record_entries(f, p_topic, v_after, v_step)
         else merged_entries(v_section, case when p_topic is null and v_section in ('key', 'ended') then f else v_records end,
           v_after, v_step) end;

@@ -7,6 +7,16 @@ create or replace function escapement.is_past(id text, prefix text) returns bool
 language sql immutable parallel safe
 return left(id, length(prefix)) > prefix || 'zzzzzzzz';
 
+-- The tasks of a request, given the columns of its intent; one null if it has none. It has no settings of
+-- its own, so that it is inlined.
+create or replace function escapement.tasks_of_request(retried bigint[], first_task bigint, task_count int)
+returns setof bigint
+language sql immutable parallel safe rows 1 begin atomic
+  select unnest(retried)
+  union all select generate_series(first_task, first_task + task_count - 1)
+  union all select null where task_count = 0;
+end;
+
 -- About p_limit entries after the entry a, by source and id. An entry without a task stands for a
 -- source that was searched to its end, or a request that has no task.
 create or replace function escapement.request_entries(f escapement.task_filter,
@@ -30,9 +40,7 @@ begin
         exit when is_past(i.event_id, c_prefix);
         v_entries := v_entries || array(
           select (null, null, v_source, i.event_id, t.id)::list_entry
-          from (select unnest(i.retried)
-                union all select generate_series(i.first_task, i.first_task + i.task_count - 1)
-                union all select null where i.task_count = 0) t(id)
+          from tasks_of_request(i.retried, i.first_task, i.task_count) t(id)
           where (v_source, i.event_id) is distinct from (a.source, a.id) or t.id > a.task order by t.id);
         if cardinality(v_entries) >= p_limit then
           return v_entries;

@@ -27,7 +27,8 @@ create or replace view escapement.task_summaries as
          case when t.record_due is not null then
            coalesce(t.record_topic, (escapement.internal_record_target(i.content_type, i.value))[1]) end as topic,
          case when t.record_key is not null then (escapement.internal_record_target(i.content_type, i.value))[2] end
-           as target_key
+           as target_key,
+         i.subject
   from escapement.task t
     left join escapement.intent i on i.id = t.intent_id
     left join lateral (

@@ -24,8 +24,11 @@ import com.example.shop.Shop.Quote;
 import com.example.shop.Shop.Remind;
 import com.example.shop.Shop.TellHotel;
 import io.escapement.tasks.Cancellation;
+import io.escapement.tasks.NewTask;
 import io.escapement.tasks.Rescheduling;
 import io.escapement.tasks.TaskConflictException;
+import io.escapement.tasks.TaskQuery;
+import io.escapement.tasks.TaskStatus;
 import io.opentelemetry.api.GlobalOpenTelemetry;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.TracerProvider;
@@ -99,6 +102,22 @@ class TasksBeanTest {
     assertThat(tasks.find(CloseBooking.class, added)).isEmpty();
     assertThat(tasks.find(CloseBooking.class, known).orElseThrow().dueAt().orElseThrow())
         .isBefore(Instant.now().plus(HOUR.multipliedBy(2)));
+  }
+
+  @Test
+  void aTransactionListsWhatItHasScheduledWithTheApplicationsRecords() {
+    long id = newId();
+    String guest = "guest-" + id;
+    List<Record> both = List.of(new CloseBooking(id), new TellHotel(id));
+    TaskQuery<Record> ofGuest = TaskQuery.allKinds().subject(guest);
+    transaction.executeWithoutResult(
+        status -> {
+          tasks.scheduleAll(both.stream().map(one -> new NewTask(one, id(id).subject(guest))).toList());
+          assertThat(tasks.list(ofGuest).tasks().stream().map(TaskStatus::task))
+              .containsExactlyInAnyOrderElementsOf(both);
+          status.setRollbackOnly();
+        });
+    assertThat(tasks.list(ofGuest).tasks()).isEmpty();
   }
 
   @Test
