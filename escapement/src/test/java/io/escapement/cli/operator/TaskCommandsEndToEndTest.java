@@ -92,8 +92,9 @@ class TaskCommandsEndToEndTest {
   void aSubjectSelectsTasksAndUndecidedRequestsOfAnyKind() throws Exception {
     db.execute(
         """
-        select escapement.submit('/shop', 'task-' || i, 'acme', 'work', '{}', 'customer-' || i),
-          escapement.enqueue('/shop', 'request-' || i, 'work', '{}', 'acme', null, 'customer-' || i)
+        select escapement.submit('/shop', 'task-' || i, 'acme', 'work', '{}', 'customer-' || i)
+        from generate_series(17, 18) i;
+        select escapement.enqueue('/shop', 'request-' || i, 'work', '{}', 'acme', null, 'customer-' || i)
         from generate_series(17, 18) i""");
     assertThat(run("cancel", "--subject", "customer-17", "--yes", "--reason", "left").exit())
         .isZero();
