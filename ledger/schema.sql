@@ -538,6 +538,7 @@ CREATE INDEX enqueued_identity ON escapement.enqueued USING btree (source, event
 CREATE INDEX enqueued_new ON escapement.enqueued USING btree (xact, tenant, id) WHERE (NOT waiting)
 CREATE INDEX enqueued_new_by_tenant ON escapement.enqueued USING btree (tenant, xact, id) WHERE (NOT waiting)
 CREATE INDEX enqueued_of_schedule ON escapement.enqueued USING btree (schedule) WHERE (schedule IS NOT NULL)
+CREATE INDEX enqueued_subject ON escapement.enqueued USING btree (hashtextextended(subject, (0)::bigint)) WHERE (subject IS NOT NULL)
 CREATE INDEX enqueued_unkeyed_by_size ON escapement.enqueued USING btree (tenant, tasks, octet_length(value), id) WHERE (waiting AND (retry_at IS NULL) AND (key_hash IS NULL))
 CREATE INDEX enqueued_waiting ON escapement.enqueued USING btree (tenant, id) WHERE waiting
 CREATE INDEX enqueued_waiting_identity ON escapement.enqueued USING btree (event_id, source, COALESCE(subject, ''::text), id) WHERE waiting
@@ -588,6 +589,7 @@ table escapement.intent (
   retry_key text
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_insert_scale_factor=0.05, autovacuum_vacuum_scale_factor=0.05)
 constraint intent_pkey PRIMARY KEY (id)
+CREATE INDEX intent_subject ON escapement.intent USING btree (hashtextextended(subject, (0)::bigint), tenant, ((- id))) WHERE ((subject IS NOT NULL) AND ((content_type = 'application/vnd.escapement.delayed+json'::text) IS NOT TRUE))
 CREATE UNIQUE INDEX intent_identity ON escapement.intent USING btree (namespace, event_id)
 CREATE UNIQUE INDEX intent_pkey ON escapement.intent USING btree (id)
 
@@ -3005,7 +3007,8 @@ view escapement.task_summaries (
   copy_id text,
   has_followers boolean,
   topic text,
-  target_key text
+  target_key text,
+  subject text
 ) as
  SELECT id AS task,
     namespace,
@@ -3059,7 +3062,8 @@ view escapement.task_summaries (
         CASE
             WHEN (record_key IS NOT NULL) THEN (internal_record_target(content_type, value))[2]
             ELSE NULL::text
-        END AS target_key
+        END AS target_key,
+    subject
    FROM ((task t
      LEFT JOIN intent i ON ((id = intent_id)))
      LEFT JOIN LATERAL ( SELECT outcome,
@@ -3091,6 +3095,7 @@ comment copy_id: the id under which retry() runs a failed task again
 comment has_followers: whether it is the head of a key with further tasks
 comment topic: only of a record: its target topic
 comment target_key: only of a record: its key there, or "base64:" and its Base64
+comment subject: what the request is about
 
 view escapement.tenants (
   tenant text,
@@ -3402,6 +3407,14 @@ function escapement.append_to_keys(p_requests escapement.request[], p_verdicts e
   body 9ffcc0e2e5d403b36300e352515cff93
 comment Appends the tasks of the accepted requests to their keys. The tasks are stored already, without
 due times. A task that is first in its key becomes the head at once.
+
+function escapement.application_id(p_source text, p_event_id text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3128f7f5f3c60304d5d918e54a087d94
+comment The id under which an application knows a request: the reverse of newest_id(). It lacks the suffix of a
+replacement, or of a copy that release 0.3.0 has made. An application's own id may look like these.
 
 function escapement.apply_budget_deltas()
   returns void
@@ -4349,8 +4362,8 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 332ff08a875495301d0da53b529f5606
-comment Checks and inserts requests that have one source, kind, tenant and time of issue.
+  body 5e6f58997679abe50d27141874d04f94
+comment Checks and inserts requests that have one source and time of issue, in their order.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
   returns bigint
@@ -4511,19 +4524,20 @@ grant execute to escapement_operator
 comment The request with a source, id and kind, decided or not; no row if there is none. The state is
 SCHEDULED, RUNNING, UNKNOWN, QUARANTINED, DONE, FAILED or CANCELLED. Takes no lock.
 
-function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50, p_topic text DEFAULT NULL::text, p_target_keys boolean DEFAULT false)
+function escapement.find_tasks(p_state text DEFAULT 'all'::text, p_kind text DEFAULT NULL::text, p_tenant text DEFAULT NULL::text, p_source text DEFAULT NULL::text, p_id_prefix text DEFAULT NULL::text, p_key text DEFAULT NULL::text, p_channel text DEFAULT NULL::text, p_failure text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 50, p_topic text DEFAULT NULL::text, p_target_keys boolean DEFAULT false, p_subject text DEFAULT NULL::text)
   returns TABLE(tasks bigint[], next_page text)
   language plpgsql, stable, parallel unsafe, security definer
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f8d146694aa2e7586954af8636398c56
+  body 32c49e501bafc0991e3af8b83d4eebfc
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment One page of the tasks that match all given filters; task_summaries describes them. p_state is a
 status of that view, or all, outstanding, waiting, due or finished. p_failure is of failures().
 p_topic is the target topic of records, or a prefix followed by *. With it, p_key is their target key.
 Without it, p_key is a request's subject, and with p_target_keys also a record's target key or escapement-id.
+p_subject is the subject of a request of any kind, but not that of a delayed record.
 
 A call examines about 10,000 tasks at most, so the page can be short or empty although more match.
 Unless next_page is null, pass it as p_after with the same filters to go on.
@@ -4627,7 +4641,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 90ff3810164d2a82f5a341eacd99e597
+  body b5506676de03d9ff1cf014e41b3925d5
 grant execute to escapement_dispatcher
 comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
 intent's acceptance and latest issued_at must be another hour older, so that a record that is
@@ -4932,11 +4946,11 @@ comment The accepted requests with a source and id. A kind with the routing PREF
 recipient, and p_source may also be the recipient's namespace. With p_tenant, only that tenant's
 requests are returned.
 
-function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text, p_topic text DEFAULT NULL::text)
+function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text, p_topic text DEFAULT NULL::text, p_subject text DEFAULT NULL::text)
   returns bigint
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 18ca14d37edc4e2b7bd9b9e4d855e200
+  body 6ae2ac205018a67079ad5c5b3e84c15b
 grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
 latest 10,000 of them, and returns how many.
@@ -5098,6 +5112,16 @@ instead of all:
   behind     partitions_behind(), or internal_record_sources() now or within a second
   commands   run_stored_command()
 
+function escapement.internal_is_read_elsewhere(p_source text, p_kind text)
+  returns boolean
+  language sql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 0dd736b04771cda1697ee631dab05d2a
+grant execute to escapement_app
+grant execute to escapement_operator
+comment Whether a kind's tasks go to an external channel, or another source than p_source has declared it.
+False if the login may not enqueue it.
+
 function escapement.internal_kafka_channels()
   returns TABLE(channel text, queue text)
   language sql, stable, parallel unsafe, security definer
@@ -5105,6 +5129,32 @@ function escapement.internal_kafka_channels()
   body 94de2cf85fa405142246e72b59ddb9d8
 grant execute to escapement_dispatcher
 comment The Kafka channels that the login may claim, with each queue in which their tasks can wait.
+
+function escapement.internal_kind_queues(p_kinds text[])
+  returns TABLE(kind text, queue text, is_current boolean, retired boolean)
+  language sql, stable, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body feb4e82024dfd222a4b58aa9b7728fe5
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment The queues in which tasks of some kinds can wait, without the kinds that the login may not claim.
+
+function escapement.internal_list_tasks(p_source text, p_kinds text[] DEFAULT NULL::text[], p_states text[] DEFAULT NULL::text[], p_tenant text DEFAULT NULL::text, p_subject text DEFAULT NULL::text, p_after text DEFAULT NULL::text, p_limit integer DEFAULT 100)
+  returns TABLE(id text, state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text, next_page text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body de5f354085b3a719421be16e49bd34c9
+grant execute to escapement_app
+grant execute to escapement_operator
+comment One page of a source's tasks that match all given filters, decided or not. Each row is what find_task()
+returns for its id. If more may match, a last row has only next_page; pass that as p_after to go on.
+
+A page ends early after 16 MiB of data. Without a subject, a search that includes DONE or CANCELLED
+examines about 10,000 tasks at most, so its page can be short or empty. Takes no lock.
 
 function escapement.internal_lock_tasks(p_tasks bigint[], p_backwards boolean)
   returns TABLE(task_id bigint, busy boolean)
@@ -5161,6 +5211,21 @@ grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
 it.
+
+function escapement.internal_names_of_ids(p_source text, p_kinds text[], p_ids text[])
+  returns TABLE(known text[], for_new text)
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 292774d8af8866dcd6816fd22950a81a
+grant execute to escapement_app
+grant execute to escapement_operator
+comment The names of a renamed kind for each of an application's ids, in the order of p_ids. p_kinds has the
+present name first. "known" has those under which a request KIND/ID exists, in that order. "for_new" is
+the name for a new request. It is a former one while a dispatcher runs that has only that one, because
+its instance would not find the id under the present name, and could schedule it again.
 
 function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition integer, p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_cancels boolean[])
   returns void
@@ -5332,6 +5397,24 @@ function escapement.internal_resume_topic(p_kind text, p_topic text, p_process t
   body 01ed8cdd63be3a19e6cd01a12b0e6420
 grant execute to escapement_dispatcher
 comment Stores that a probe has found nothing wrong with a topic, and releases its next records, in their order.
+
+function escapement.internal_schedule_tasks(p_source text, p_ids text[], p_kinds text[], p_values text[], p_tenants text[], p_subjects text[] DEFAULT NULL::text[], p_due timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_delays interval[] DEFAULT NULL::interval[], p_expires timestamp with time zone[] DEFAULT NULL::timestamp with time zone[], p_ttls interval[] DEFAULT NULL::interval[], p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text, p_same bytea[] DEFAULT NULL::bytea[])
+  returns TABLE(ord integer, differs boolean, state text, due_at timestamp with time zone, tenant text, kind text, subject text, data bytea, attempts integer, failure text)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 797e92346a6d7f0b03fe9df085fed3ba
+grant execute to escapement_app
+grant execute to escapement_operator
+comment schedule_task() for up to 10,000 requests of one source and trace, with one insert. The n-th request has
+the n-th element of each array, and its row has the ord n. A missing element is null. An id that is
+repeated in the call is known from its second time on.
+
+A known request "differs" unless it has the same kind, tenant, subject and bytes. Only then is its data
+returned. If any request differs, the call enqueues nothing. Other bytes may still be the same data. If the
+caller finds that, it repeats the call with the returned data in p_same.
 
 function escapement.internal_state(t escapement.task)
   returns text
@@ -5920,13 +6003,21 @@ function escapement.list_ranges(p_section text, f escapement.task_filter)
   body 23da1490ccf1b130880d1e3792034f18
 comment The ranges of a section that can hold matching tasks.
 
-function escapement.list_sections(f escapement.task_filter, p_topic text, p_resumed text)
+function escapement.list_sections(f escapement.task_filter, p_topic text, p_subject text, p_resumed text)
   returns text[]
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 71f4dd87186a35a00fe4eb36c1008411
+  body 7bc81eb2723ecdbd23a5ab16d82f5f36
 comment The sections that hold the tasks of a filter, in the order in which they are listed. p_resumed is the
 section in which an earlier page has ended.
+
+function escapement.listed_kinds(p_source text, p_kinds text[])
+  returns text[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b3a23f821c0bd1628537565c4e905d4a
+comment The kinds that a list reads, in their order. A null p_kinds means all that the login may read. Otherwise
+one of them must exist: the others may be former names that this ledger has never had.
 
 function escapement.local_channels()
   returns text[]
@@ -6098,7 +6189,7 @@ function escapement.matching_entries(p_entries escapement.list_entry[], p_sectio
   set jit=off
   set plan_cache_mode=force_custom_plan
   set search_path=escapement, pg_temp
-  body 356c9035d93c05191c43bef494fac5b3
+  body 47109f18d15a36c9f8bcb4e553ba6c97
 comment The first p_limit of some entries of a section whose tasks match a filter.
 
 function escapement.matching_minute(r escapement.recurrence, p_from timestamp without time zone, p_end date, p_step integer)
@@ -6386,6 +6477,30 @@ function escapement.outcome_line(change text, task bigint, namespace text, event
   returns text
   language sql, stable, parallel safe
   RETURN concat_ws(chr(9), 'O', change, task, escapement.field(namespace), escapement.field(event_id), escapement.field(tenant), escapement.field(kind), escapement.field(channel), attempt, escapement.field(observation), escapement.field(detail), cancelled_too_late, COALESCE((late_ms)::text, '\N'::text), traceparent)
+
+function escapement.own_candidates(p_source text, p_kinds text[], p_states text[], p_tenant text, p_subject text, p_after text, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 44a2c2eab7e9404080a8c83d3b04c8eb
+comment Entries that include all matching tasks, in no order. Null if there are p_limit or more. It needs a
+subject, or states other than DONE and CANCELLED: the section "ended" has those only for a day.
+
+function escapement.own_id_entries(p_source text, p_kinds text[], p_after text, p_undecided_only boolean, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set enable_sort=off
+  set search_path=escapement, pg_temp
+  body 204785c77bf434d7176036392589f42d
+comment About p_limit entries after the id p_after, in the order of the list. They have all rows of their last id.
+
+function escapement.own_ids(p_entries escapement.list_entry[], p_source text, p_kinds text[], p_states text[], p_tenant text, p_after text, p_until text)
+  returns TABLE(kind text, id text)
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body d5a0612514c30ee58ed45767801cbc52
+comment The application's ids of some entries that are after p_after and up to p_until, in the order of the list.
+It leaves out those that the task's row already rules out.
 
 function escapement.parse_cron(p_cron text)
   returns escapement.recurrence
@@ -6970,7 +7085,7 @@ function escapement.request_entries(f escapement.task_filter, a escapement.list_
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 3c4f6b315fa0e556310033dd1d0aa403
+  body eb61d6790b057bf5b1aa3c7715039b2c
 comment About p_limit entries after the entry a, by source and id. An entry without a task stands for a
 source that was searched to its end, or a request that has no task.
 
@@ -7797,6 +7912,17 @@ function escapement.stored_routes(f escapement.claim_filter, p_from timestamp wi
   body 5cdd9095d30767f25d1310791eef8ef7
 comment The caller's routes that have stored lanes, each with the first turn.
 
+function escapement.subject_entries(p_subject text, p_tenant text, a escapement.list_entry, p_limit integer)
+  returns escapement.list_entry[]
+  language plpgsql, stable, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body e462cc67902219c8a11f7f2cf8b1a732
+comment About p_limit entries of a subject after the entry a: by tenant, and the newest request first. The
+field "source" of an entry is its tenant. A null p_tenant matches any.
+
 function escapement.subject_key(k escapement.kind, p_tenant text, p_subject text, p_source text, p_content_type text)
   returns uuid
   language plpgsql, stable, parallel unsafe
@@ -7928,6 +8054,13 @@ function escapement.tasks_of(p_source text, p_id text, p_tenant text DEFAULT NUL
   set search_path=escapement, pg_temp
   body 5f1796e6963146a1e830fda8f0f8a5e5
 comment The task ids of intents_of(), except for tasks that an operator has retried.
+
+function escapement.tasks_of_request(retried bigint[], first_task bigint, task_count integer)
+  returns SETOF bigint
+  language sql, immutable, parallel safe
+  BEGIN ATOMIC SELECT unnest(tasks_of_request.retried) AS unnest UNION ALL SELECT generate_series(tasks_of_request.first_task, ((tasks_of_request.first_task + tasks_of_request.task_count) - 1)) AS generate_series UNION ALL SELECT NULL::bigint WHERE (tasks_of_request.task_count = 0); END
+comment The tasks of a request, given the columns of its intent; one null if it has none. It has no settings of
+its own, so that it is inlined.
 
 function escapement.tenant_fault(tenant text)
   returns text

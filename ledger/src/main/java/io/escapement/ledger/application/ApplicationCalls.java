@@ -38,14 +38,25 @@ public final class ApplicationCalls {
    * Enqueues a request in place of the one that its id stands for.
    *
    * @param running the ids of requests that must not be cancelled
+   * @param others the id's requests under other names of its kind, which the statement cancels too
    */
   public static StoredRequest replace(
-      Connection connection, NewRequest request, List<String> running) throws SQLException {
+      Connection connection, NewRequest request, List<String> running, List<RequestKey> others)
+      throws SQLException {
+    String call = "internal_replace_task(" + REQUEST + ", ?)";
+    if (others.isEmpty()) {
+      return store(connection, call, request, Sql.array("text", running));
+    }
     return store(
         connection,
-        "internal_replace_task(" + REQUEST + ", ?)",
+        call
+            + " where (select count(escapement.cancel_task(?, o.id, o.kind))"
+            + " from unnest(?::text[], ?::text[]) o(id, kind)) > 0",
         request,
-        Sql.array("text", running));
+        Sql.array("text", running),
+        request.key().source(),
+        Sql.array("text", others.stream().map(RequestKey::eventId).toList()),
+        Sql.array("text", others.stream().map(RequestKey::kind).toList()));
   }
 
   /** Like {@link #schedule} or {@link #replace}, if the request's kind is a Kafka channel. */

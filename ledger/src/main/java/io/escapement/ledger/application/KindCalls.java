@@ -12,7 +12,28 @@ public final class KindCalls {
   public static final String QUEUES =
       "select kind, queue, is_current, retired from escapement.internal_kind_queues(?)";
 
+  /**
+   * The names of a renamed kind for one id.
+   *
+   * @param known those under which the id has a request
+   * @param forNew the one for a new request
+   */
+  public record IdNames(List<String> known, String forNew) {}
+
   private KindCalls() {}
+
+  /** Answers in the order of the ids. {@code names} has the present name first. */
+  public static List<IdNames> namesOfIds(
+      Connection connection, String source, List<String> names, List<String> ids)
+      throws SQLException {
+    return Sql.list(
+        connection,
+        IdNames.class,
+        "select known, for_new from escapement.internal_names_of_ids(?, ?, ?)",
+        source,
+        Sql.array("text", names),
+        Sql.array("text", ids));
+  }
 
   /** Leaves out kinds that don't exist, or that the login may not claim. */
   public static List<KindQueue> queues(Connection connection, Collection<String> kinds)

@@ -69,6 +69,7 @@ select internal_schedule_tasks('/s', '{work/1,work/1,other/2,reused,done}', '{wo
 select internal_schedule_tasks('/s', '{work/1~0123456789abcde,other/2}', '{work,other}', '{x,x}', '{acme,acme}', '{anna,anna}')
 select internal_list_tasks('/s', '{work}', s::text[], p_limit => 2) from unnest(array[null, '{SCHEDULED}', '{UNKNOWN,QUARANTINED,FAILED}']) s
 select internal_list_tasks('/s', '{work}', p_tenant => t, p_subject => s, p_limit => 2) from unnest('{acme,null}'::text[]) t, unnest('{anna,nobody}'::text[]) s
+select internal_names_of_ids('/s', '{other,work}', '{1,2}') -- process
 select reschedule_task('/s', id, 'work', now()) from unnest('{timer,deferred,a}'::text[]) id
 select cancel_task('/s', id, 'work') from unnest('{timer,running,a}'::text[]) id
 do $$ begin perform cancel('/other', 'a'); exception when sqlstate '28000' then end $$

@@ -4,6 +4,7 @@ import io.escapement.ledger.Limits;
 import io.escapement.ledger.application.ScheduleCalls;
 import io.escapement.ledger.application.ScheduleDeclaration;
 import io.escapement.ledger.application.ScheduleKey;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -34,7 +35,7 @@ final class ConnectionSchedules implements Schedules {
   @Override
   public ScheduleChange define(String name, Record task, Recurrence recurrence) {
     DeclaredKind<?> kind = application.kind(task.getClass());
-    String json = kind.write(task, lender);
+    String json = new String(kind.write(task, lender), StandardCharsets.UTF_8);
     ScheduleDeclaration schedule = recurrence.declaration(application.tenant);
     return ScheduleChange.valueOf(
         call(

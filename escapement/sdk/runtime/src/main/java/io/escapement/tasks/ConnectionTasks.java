@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** {@link Tasks} on borrowed connections. */
@@ -45,8 +46,18 @@ final class ConnectionTasks implements Tasks {
   @Override
   public Cancellation cancel(Class<? extends Record> type, Object id) {
     DeclaredKind<?> kind = application.kind(type);
-    RequestKey key = TaskNames.key(kind, Arguments.id(id));
-    return Cancellation.valueOf(call("cancel", kind, on -> ApplicationCalls.cancel(on, key)));
+    TaskNames names = TaskNames.of(kind, Arguments.id(id), lender);
+    return Cancellation.valueOf(
+        call(
+            "cancel",
+            kind,
+            on -> {
+              // In the order of replace, so that the two can't deadlock.
+              for (RequestKey other : names.besides(names.key())) {
+                var unused = ApplicationCalls.cancel(on, other);
+              }
+              return ApplicationCalls.cancel(on, names.key());
+            }));
   }
 
   @Override
@@ -61,7 +72,7 @@ final class ConnectionTasks implements Tasks {
 
   private Rescheduling move(Class<? extends Record> type, Object id, LedgerTime due) {
     DeclaredKind<?> kind = application.kind(type);
-    RequestKey key = TaskNames.key(kind, Arguments.id(id));
+    RequestKey key = TaskNames.of(kind, Arguments.id(id), lender).key();
     return Rescheduling.valueOf(
         call("reschedule", kind, on -> ApplicationCalls.reschedule(on, key, due)));
   }
@@ -70,7 +81,7 @@ final class ConnectionTasks implements Tasks {
   public <T extends Record> Optional<TaskStatus<T>> find(Class<T> type, Object id) {
     DeclaredKind<T> kind = application.kind(type);
     String text = Arguments.id(id);
-    RequestKey key = TaskNames.key(kind, text);
+    RequestKey key = TaskNames.of(kind, text, lender).key();
     return call("find", kind, on -> ApplicationCalls.find(on, key))
         .map(stored -> new TaskStatus<>(kind, text, stored, application.timeShift.ahead()));
   }
@@ -83,7 +94,7 @@ final class ConnectionTasks implements Tasks {
   @Override
   public <R> Optional<R> result(Class<? extends Record> type, Object id, Class<R> as) {
     DeclaredKind<?> kind = application.kind(type);
-    RequestKey key = TaskNames.key(kind, Arguments.id(id));
+    RequestKey key = TaskNames.of(kind, Arguments.id(id), lender).key();
     return call("read the result of", kind, on -> ApplicationCalls.result(on, key, false))
         .flatMap(stored -> kind.readResult(stored.result(), as));
   }
@@ -93,10 +104,14 @@ final class ConnectionTasks implements Tasks {
       Class<? extends Record> type, Object id, Class<R> as, Duration timeout)
       throws InterruptedException, TimeoutException {
     DeclaredKind<?> kind = application.kind(type);
-    RequestKey key = TaskNames.key(kind, Arguments.id(id));
+    String text = Arguments.id(id);
     long startNanos = System.nanoTime();
     for (Duration pause = FIRST_PAUSE; ; pause = shorter(pause.multipliedBy(2), LONGEST_PAUSE)) {
-      StoredResult stored = poll(kind, key);
+      // Each time, because the request may yet arrive under a former name.
+      RequestKey key = interruptibly(() -> TaskNames.of(kind, text, lender).key());
+      StoredResult stored =
+          interruptibly(() -> call("wait for", kind, on -> ApplicationCalls.result(on, key, true)))
+              .orElse(null);
       if (stored != null && stored.state().equals("DONE")) {
         return kind.readResult(stored.result(), as);
       }
@@ -111,10 +126,9 @@ final class ConnectionTasks implements Tasks {
     }
   }
 
-  private @Nullable StoredResult poll(DeclaredKind<?> kind, RequestKey key)
-      throws InterruptedException {
+  private static <R> R interruptibly(Supplier<R> call) throws InterruptedException {
     try {
-      return call("wait for", kind, on -> ApplicationCalls.result(on, key, true)).orElse(null);
+      return call.get();
     } catch (TaskException e) {
       // Pools, and the sockets of virtual threads, report an interrupt as an SQLException.
       if (Thread.interrupted()) {

@@ -14,7 +14,6 @@ import io.escapement.ledger.application.ScheduleCalls;
 import io.escapement.ledger.application.ScheduleDeclaration;
 import java.io.IOException;
 import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -113,19 +112,15 @@ public final class DeclaredKind<T extends Record> {
     return payloads.read(data);
   }
 
-  byte[] write(Record task) {
-    return payloads.write(task, () -> false);
-  }
-
   /** Borrows a connection only if the record does not arrive as it is. */
-  String write(Record task, ConnectionLender lender) {
+  byte[] write(Record task, ConnectionLender lender) {
     BooleanSupplier isReadElsewhere =
         () ->
             BorrowedCall.run(
                 lender,
                 "look up the kind " + name(),
                 on -> KindCalls.isReadElsewhere(on, source(), name()));
-    return new String(payloads.write(task, isReadElsewhere), StandardCharsets.UTF_8);
+    return payloads.write(task, isReadElsewhere);
   }
 
   /**

@@ -6,17 +6,21 @@ import io.escapement.ledger.application.ListCalls;
 import io.escapement.ledger.application.ListCalls.ListedRequest;
 import io.escapement.ledger.application.ListCalls.OwnFilter;
 import io.escapement.ledger.application.ListCalls.OwnPage;
-import java.sql.Connection;
-import java.sql.SQLException;
+import io.escapement.tasks.TaskStatus.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /** {@link Tasks#list}. */
 final class TaskListing {
+
+  private static final Set<State> ENDED = Set.of(State.DONE, State.FAILED, State.CANCELLED);
 
   private TaskListing() {}
 
@@ -25,7 +29,7 @@ final class TaskListing {
     Map<String, DeclaredKind<? extends T>> kinds = new HashMap<>();
     for (Class<? extends T> type : query.records) {
       DeclaredKind<? extends T> kind = application.kind(type);
-      TaskNames.of(kind).forEach(name -> kinds.putIfAbsent(name, kind));
+      kind.names().forEach(name -> kinds.putIfAbsent(name, kind));
     }
     OwnFilter filter =
         new OwnFilter(
@@ -34,24 +38,38 @@ final class TaskListing {
             query.states.stream().map(Enum::name).toList(),
             query.tenant,
             query.subject);
-    OwnPage page = BorrowedCall.run(lender, "list tasks", on -> firstWithTasks(on, filter, query));
     Duration shift = application.timeShift.ahead();
     List<TaskStatus<T>> tasks = new ArrayList<>();
-    for (ListedRequest request : page.requests()) {
-      String name = request.stored().kind();
-      String id = TaskNames.id(name, request.eventId());
-      tasks.add(new TaskStatus<>(kinds.get(name), id, request.stored(), shift));
-    }
-    return new TaskList<>(List.copyOf(tasks), page.next() == null ? null : cursor(page.next()));
+    String next = query.after;
+    do {
+      String after = next;
+      OwnPage page =
+          BorrowedCall.run(
+              lender, "list tasks", on -> ListCalls.page(on, filter, after, query.limit));
+      for (ListedRequest request : page.requests()) {
+        String name = request.stored().kind();
+        String id = TaskNames.id(name, request.eventId());
+        tasks.add(new TaskStatus<>(kinds.get(name), id, request.stored(), shift));
+      }
+      Set.copyOf(kinds.values()).forEach(kind -> removeReplaced(tasks, kind, lender));
+      next = page.next();
+    } while (tasks.isEmpty() && next != null);
+    return new TaskList<>(List.copyOf(tasks), next == null ? null : cursor(next));
   }
 
-  private static OwnPage firstWithTasks(Connection connection, OwnFilter filter, TaskQuery<?> query)
-      throws SQLException {
-    OwnPage page = ListCalls.page(connection, filter, query.after, query.limit);
-    while (page.requests().isEmpty() && page.next() != null) {
-      page = ListCalls.page(connection, filter, page.next(), query.limit);
+  /** Removes the ended tasks of former names whose ids now mean tasks of a later name. */
+  private static void removeReplaced(
+      List<? extends TaskStatus<?>> tasks, DeclaredKind<?> kind, ConnectionLender lender) {
+    Predicate<TaskStatus<?>> isOld =
+        task -> kind.formerNames().contains(task.kind()) && ENDED.contains(task.state());
+    List<String> ids = tasks.stream().filter(isOld).map(TaskStatus::id).toList();
+    if (!ids.isEmpty()) {
+      Map<String, TaskNames> names = TaskNames.ofAll(kind, ids, lender);
+      tasks.removeIf(
+          isOld.and(
+              task ->
+                  !Objects.requireNonNull(names.get(task.id())).key().kind().equals(task.kind())));
     }
-    return page;
   }
 
   private static String cursor(String position) {

@@ -1,6 +1,5 @@
 package io.escapement.tasks;
 
-import io.escapement.dispatcher.BundledJson;
 import io.escapement.dispatcher.execution.AttemptContext;
 import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.ledger.Limits;
@@ -11,13 +10,13 @@ import io.escapement.ledger.application.NewRequest;
 import io.escapement.ledger.application.RequestKey;
 import io.escapement.ledger.application.StoredRequest;
 import io.escapement.ledger.dispatch.ClaimedTask;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -29,7 +28,8 @@ final class TaskScheduling {
   /** Of all payloads in one call of {@code scheduleAll}. */
   private static final int MAX_BULK_MIB = 64;
 
-  private record PreparedTask(DeclaredKind<?> kind, String id, NewRequest request, int bytes) {}
+  private record PreparedTask(
+      DeclaredKind<?> kind, String id, Record payload, NewRequest request, int bytes) {}
 
   private final JdbcTasks application;
   private final ConnectionLender lender;
@@ -47,11 +47,14 @@ final class TaskScheduling {
   }
 
   ScheduledTask schedule(Record task, TaskOptions options) {
-    PreparedTask prepared = prepare(task, options);
+    String id = idOf(options);
+    TaskNames names = TaskNames.of(application.kind(task.getClass()), id, lender);
+    PreparedTask prepared =
+        prepare(task, options, id, options.replaces ? names.replacement() : names.key());
     NewRequest request = prepared.request();
     StoredRequest stored =
         options.replaces
-            ? replace(request)
+            ? replace(request, names)
             : BorrowedCall.run(
                 lender,
                 "schedule a task of " + request.key().kind(),
@@ -62,14 +65,16 @@ final class TaskScheduling {
     return answer(prepared, stored);
   }
 
-  private StoredRequest replace(NewRequest request) {
+  private StoredRequest replace(NewRequest request, TaskNames names) {
     RequestKey key = request.key();
     Arguments.text(
         "id with its kind", key.eventId(), Limits.ID_BYTES - ConnectionTasks.SUFFIX_LENGTH);
+    List<RequestKey> others =
+        names.besides(key).stream().filter(other -> runningHere(other).isEmpty()).toList();
     return BorrowedCall.run(
         lender,
         "replace a task of " + key.kind(),
-        on -> ApplicationCalls.replace(on, request, runningHere(key)));
+        on -> ApplicationCalls.replace(on, request, runningHere(key), others));
   }
 
   List<ScheduledTask> scheduleAll(List<NewTask> tasks) {
@@ -104,13 +109,28 @@ final class TaskScheduling {
           "scheduleAll takes at most %d tasks, not %d; split the list"
               .formatted(BulkCalls.MAX_REQUESTS, tasks.size()));
     }
-    List<PreparedTask> prepared = new ArrayList<>(tasks.size());
-    long bytes = 0;
+    List<String> ids = new ArrayList<>(tasks.size());
+    Map<DeclaredKind<?>, List<String>> idsByKind = new HashMap<>();
     for (NewTask task : tasks) {
       if (task.options().replaces) {
         throw new IllegalArgumentException("scheduleAll replaces no task; call replace for it");
       }
-      prepared.add(prepare(task.task(), task.options()));
+      ids.add(idOf(task.options()));
+      idsByKind
+          .computeIfAbsent(application.kind(task.task().getClass()), kind -> new ArrayList<>())
+          .add(ids.getLast());
+    }
+    Map<List<?>, RequestKey> keys = new HashMap<>();
+    idsByKind.forEach(
+        (kind, some) ->
+            TaskNames.ofAll(kind, some, lender)
+                .forEach((id, names) -> keys.put(List.of(kind.type(), id), names.key())));
+    List<PreparedTask> prepared = new ArrayList<>(tasks.size());
+    long bytes = 0;
+    for (NewTask task : tasks) {
+      String id = ids.get(prepared.size());
+      RequestKey key = Objects.requireNonNull(keys.get(List.of(task.task().getClass(), id)));
+      prepared.add(prepare(task.task(), task.options(), id, key));
       bytes += prepared.getLast().bytes();
       if (bytes > MAX_BULK_MIB << 20) {
         throw new IllegalArgumentException(
@@ -120,11 +140,13 @@ final class TaskScheduling {
     return prepared;
   }
 
-  private PreparedTask prepare(Record task, TaskOptions options) {
+  private static String idOf(TaskOptions options) {
+    return options.id == null ? UUID.randomUUID().toString() : options.id;
+  }
+
+  private PreparedTask prepare(Record task, TaskOptions options, String id, RequestKey key) {
     DeclaredKind<?> kind = application.kind(task.getClass());
-    String id = options.id == null ? UUID.randomUUID().toString() : options.id;
-    byte[] json = kind.write(task);
-    RequestKey key = TaskNames.key(kind, id);
+    byte[] json = kind.write(task, lender);
     // Otherwise all runs of a handler that replaces itself would be one endless trace.
     boolean newTrace = options.replaces && !runningHere(key).isEmpty();
     NewRequest request =
@@ -137,12 +159,12 @@ final class TaskScheduling {
             ConnectionTasks.shifted(options.expires, shift),
             newTrace ? null : traceparent,
             baggage);
-    return new PreparedTask(kind, id, request, json.length);
+    return new PreparedTask(kind, id, task, request, json.length);
   }
 
   private static void requireSame(PreparedTask task, StoredRequest known) {
     RequestKey key = task.request().key();
-    String other = difference(task.kind(), task.request(), known);
+    String other = difference(task, known);
     if (other != null) {
       throw new TaskConflictException(
           "the task %s is known with %s; use another id%s"
@@ -189,9 +211,9 @@ final class TaskScheduling {
         .toList();
   }
 
-  private static @Nullable String difference(
-      DeclaredKind<?> kind, NewRequest request, StoredRequest stored) {
-    if (!stored.kind().equals(kind.name())) {
+  private static @Nullable String difference(PreparedTask task, StoredRequest stored) {
+    NewRequest request = task.request();
+    if (!stored.kind().equals(request.key().kind())) {
       return "another kind";
     }
     if (!stored.tenant().equals(request.tenant())) {
@@ -200,21 +222,8 @@ final class TaskScheduling {
     if (!Objects.equals(stored.subject(), request.subject())) {
       return "another subject";
     }
-    byte[] json = request.json().getBytes(StandardCharsets.UTF_8);
-    return stored.data() != null && sameData(kind, json, stored.data()) ? null : "other data";
-  }
-
-  /**
-   * Compares as JSON trees and as records. Trees ignore the order of members. Records also ignore
-   * the order in sets, but compare arrays by identity.
-   */
-  private static boolean sameData(DeclaredKind<?> kind, byte[] one, byte[] other) {
-    try {
-      return Arrays.equals(one, other)
-          || BundledJson.same(one, other)
-          || kind.read(one).equals(kind.read(other));
-    } catch (IOException | UnreadablePayloadException e) {
-      return false;
-    }
+    return stored.data() != null && task.kind().payloads.isSame(task.payload(), stored.data())
+        ? null
+        : "other data";
   }
 }

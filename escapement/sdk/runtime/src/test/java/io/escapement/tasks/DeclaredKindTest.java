@@ -58,10 +58,13 @@ class DeclaredKindTest {
     JdbcTasks tasks = JdbcTasks.builder("shop").codec(codec).build();
     DeclaredKind<Greet> kind = tasks.kind(Greet.class);
     Greet odd = new Greet("Zoë \0 \uD83D\uDE00 \uD800 '\"");
-    assertThat(kind.read(new String(kind.write(odd), UTF_8).getBytes(UTF_8))).isEqualTo(odd);
+    assertThat(kind.read(new String(kind.payloads.write(odd, () -> false), UTF_8).getBytes(UTF_8)))
+        .isEqualTo(odd);
     assertThat(kind.read("{\"guestName\":\"a\",\"new\":1}".getBytes(UTF_8)))
         .isEqualTo(new Greet("a"));
-    assertThat(tasks.kind(Tick.class).write(new Tick())).asString(UTF_8).isEqualTo("{}");
+    assertThat(tasks.kind(Tick.class).payloads.write(new Tick(), () -> false))
+        .asString(UTF_8)
+        .isEqualTo("{}");
   }
 
   @ParameterizedTest
@@ -89,7 +92,7 @@ class DeclaredKindTest {
                         tools.jackson.databind.PropertyNamingStrategies.SNAKE_CASE)
                     .build()))) {
       DeclaredKind<Greet> kind = JdbcTasks.builder("shop").codec(codec).build().kind(Greet.class);
-      byte[] json = kind.write(new Greet("anna"));
+      byte[] json = kind.payloads.write(new Greet("anna"), () -> false);
       assertThat(json).asString(UTF_8).isEqualTo("{\"guest_name\":\"anna\"}");
       assertThat(kind.read(json)).isEqualTo(new Greet("anna"));
     }

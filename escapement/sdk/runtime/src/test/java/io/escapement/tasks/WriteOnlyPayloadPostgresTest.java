@@ -1,0 +1,55 @@
+package io.escapement.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.TestOperator;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Records that Jackson can write, but not read. */
+class WriteOnlyPayloadPostgresTest {
+
+  sealed interface Payment {}
+
+  record Card(String number) implements Payment {}
+
+  @TaskKind("pay.here")
+  record Here(Payment payment) {}
+
+  @TaskKind("pay.there")
+  record There(Payment payment) {}
+
+  @TaskKind(value = "pay.posted", channel = "bank")
+  record Posted(Payment payment) {}
+
+  @RegisterExtension final TestLedger db = TestLedger.reused();
+
+  @Test
+  void theyAreRefusedUnlessAProviderOrAnotherApplicationGetsThem() throws SQLException {
+    db.operator().defineChannel(TestOperator.opaque("bank", Duration.ofSeconds(5)), "test");
+    JdbcTasks shop = JdbcTasks.builder("shop").build();
+    Card card = new Card("4242");
+    try (Connection connection = db.connection()) {
+      shop.kind(Here.class).declare(connection);
+      shop.kind(Posted.class).declare(connection);
+      JdbcTasks.builder("ledger").build().kind(There.class).declare(connection);
+      Tasks tasks = shop.on(connection);
+
+      assertThatIllegalArgumentException().isThrownBy(() -> tasks.schedule(new Here(card)));
+      assertThatIllegalArgumentException()
+          .isThrownBy(
+              () ->
+                  shop.schedules(connection)
+                      .define("a", new Here(card), Recurrence.cron("@daily")));
+      tasks.schedule(new There(card));
+      tasks.schedule(new Posted(card));
+    }
+    assertThat(db.column("select kind from escapement.enqueued order by id"))
+        .containsExactly("pay.there", "pay.posted");
+  }
+}
