@@ -15,7 +15,7 @@
     </dl>
   @endfor
   @if(view.slots().isEmpty())
-    <p class="notice bad">No relay has run yet, so no receipts or outcomes are published. Start one: <code>escapement relay</code></p>
+    <p class="notice bad">No relay has run yet, so no receipts or outcomes are published. Start one: <code>escapement relay</code>, or an application with <code>escapement.server.enabled=true</code>.</p>
   @endif
   @if(!view.status().processes().isEmpty())
   <div class="table">

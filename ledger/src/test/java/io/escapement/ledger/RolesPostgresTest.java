@@ -111,6 +111,8 @@ class RolesPostgresTest {
           entry("claimed_by", Set.of(DISPATCHER)),
           entry("repeat_claim", Set.of(DISPATCHER)),
           entry("known_claims", Set.of(DISPATCHER)),
+          entry("internal_timeout_notes", Set.of(DISPATCHER)),
+          entry("internal_note_transactions", Set.of(DISPATCHER)),
           entry("clock", EVERYBODY),
           entry("command", Set.of(OPERATOR, INGEST)),
           entry("define_channel", Set.of(OPERATOR)),

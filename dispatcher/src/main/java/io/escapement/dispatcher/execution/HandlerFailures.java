@@ -4,6 +4,7 @@ import io.escapement.ledger.Texts;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +48,18 @@ final class HandlerFailures {
 
   /** Also logs it, if its cause is new. */
   String describe(ClaimedTask task, Throwable e) {
+    logIfNew(task, "failed", e);
+    return describe(e);
+  }
+
+  /** Logs the ledger's note about a timeout, with where the handler was, if that cause is new. */
+  void timedOut(ClaimedTask task, String note, StackTraceElement[] frames) {
+    Throwable where = new TimeoutException("the handler was here");
+    where.setStackTrace(frames);
+    logIfNew(task, note, where);
+  }
+
+  private void logIfNew(ClaimedTask task, String what, Throwable e) {
     StackTraceElement[] frames = e.getStackTrace();
     String location =
         task.kind() + " " + e.getClass().getName() + (frames.length == 0 ? "" : frames[0]);
@@ -54,20 +67,20 @@ final class HandlerFailures {
       known.clear();
     }
     if (known.add(location)) {
-      log(task, e);
+      log(task, what, e);
     }
-    return describe(e);
   }
 
-  private static void log(ClaimedTask task, Throwable e) {
+  private static void log(ClaimedTask task, String what, Throwable e) {
     try {
       LOG.warn(
-          "kind {}: task {} (source {}, id {}) failed; further failures of this cause are only"
+          "kind {}: task {} (source {}, id {}) {}; further failures of this cause are only"
               + " stored with their attempts",
           task.kind(),
           task.task(),
           task.namespace(),
           task.id(),
+          what,
           e);
     } catch (RuntimeException | StackOverflowError unprintable) {
       LOG.warn("kind {}: task {} failed: {}", task.kind(), task.task(), e.getClass().getName());

@@ -39,7 +39,7 @@ final class HandlerResults {
       }
       case HandlerResult.Failed failed -> failed(task, failed.why());
       case HandlerResult.Poisoned poisoned ->
-          unlessInterruptedByStop(task, Observation.poisoned(id, attempt, poisoned.why()));
+          withInterruption(task, Observation.poisoned(id, attempt, poisoned.why()));
     };
   }
 
@@ -58,15 +58,15 @@ final class HandlerResults {
         claimed.task(), claimed.attempt(), describe(task, cause), NO_CONNECTION_DELAY);
   }
 
-  /** Logs nothing after a stop or cancellation. After a timeout, the log shows where it hung. */
+  /** Logs nothing after a stop or cancellation. {@link Renewer} has logged a timeout. */
   private String describe(InFlightTask task, Throwable thrown) {
-    return stopping || task.isCancelled()
+    return stopping || task.isCancelled() || task.exceededTimeout() != null
         ? HandlerFailures.describe(thrown)
         : failures.describe(task.claimed(), thrown);
   }
 
   Observation failed(InFlightTask task, String detail) {
-    return unlessInterruptedByStop(
+    return withInterruption(
         task, Observation.failed(task.claimed().task(), task.claimed().attempt(), detail));
   }
 
@@ -82,9 +82,16 @@ final class HandlerResults {
   }
 
   /** A handler may report an interrupt as any kind of failure. */
-  private Observation unlessInterruptedByStop(InFlightTask task, Observation seen) {
+  private Observation withInterruption(InFlightTask task, Observation seen) {
     return stopping && !task.isStopped()
         ? Observation.of(seen.task(), seen.attempt(), Seen.RELEASED, INTERRUPTED)
-        : seen;
+        : withNote(task.exceededTimeout(), seen);
+  }
+
+  /** Makes a note the detail's first line, by which failures are grouped. */
+  static Observation withNote(@Nullable String note, Observation seen) {
+    return note == null
+        ? seen
+        : seen.with(seen.detail() == null ? note : note + "\n" + seen.detail(), null);
   }
 }

@@ -33,6 +33,8 @@ final class InFlightTask {
   private boolean stopped;
   private boolean cancelled;
   private boolean ended;
+  private @Nullable String timeoutNote;
+  private @Nullable String exceededTimeout;
 
   /**
    * Creates a task that was just claimed.
@@ -242,6 +244,22 @@ final class InFlightTask {
   void releasePermit() {
     permit.release();
     driver.wakeUp();
+  }
+
+  /** The ledger's note if the lease is about to end with the kind's timeout; otherwise null. */
+  synchronized void expectTimeout(@Nullable String note) {
+    timeoutNote = note;
+  }
+
+  /** Called when the lease is over. Returns the note if the timeout is what ends the handler. */
+  synchronized @Nullable String timeOut() {
+    exceededTimeout = handlerThread == null || stopped ? null : timeoutNote;
+    return exceededTimeout;
+  }
+
+  /** The result of {@link #timeOut}; null before. */
+  synchronized @Nullable String exceededTimeout() {
+    return exceededTimeout;
   }
 
   synchronized void cancel() {

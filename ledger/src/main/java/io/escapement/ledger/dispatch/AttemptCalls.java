@@ -9,8 +9,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -28,6 +30,8 @@ public final class AttemptCalls {
 
   private record RenewRow(String answer, @Nullable Duration left) {}
 
+  private record NoteRow(@Nullable String note) {}
+
   private static final String OBSERVE =
       """
       select answer, state, due_at, outcome
@@ -37,6 +41,14 @@ public final class AttemptCalls {
 
   private static final String RENEW =
       "select answer, left_micros from escapement.renew(" + LeaseKey.SQL + ")";
+
+  private static final String NOTES =
+      "select note from escapement.internal_timeout_notes(" + LeaseKey.SQL + ") note";
+
+  private static final String NOTE_TRANSACTIONS =
+      "select true from escapement.internal_note_transactions("
+          + LeaseKey.SQL
+          + ", ?::timestamptz[])";
 
   private final Sql sql;
 
@@ -116,6 +128,29 @@ public final class AttemptCalls {
     return IntStream.range(0, rows.size())
         .mapToObj(i -> answer(leases.get(i), rows.get(i)))
         .toList();
+  }
+
+  /**
+   * What to say of these attempts if they don't end in time: their timeout, and where it is set. A
+   * handler's attempt has a note only after a renewal in the last moment before its timeout.
+   */
+  public Map<LeaseKey, String> timeoutNotes(List<LeaseKey> leases) {
+    List<NoteRow> rows = sql.list(NoteRow.class, NOTES, LeaseKey.arguments(leases).toArray());
+    Map<LeaseKey, String> notes = new HashMap<>();
+    for (int i = 0; i < rows.size(); i++) {
+      String note = rows.get(i).note();
+      if (note != null) {
+        notes.put(leases.get(i), note);
+      }
+    }
+    return notes;
+  }
+
+  /** Stores when the transactions of handlers began, so that {@code status} names their tasks. */
+  public void noteTransactions(Map<LeaseKey, Instant> began) {
+    List<Object> arguments = new ArrayList<>(LeaseKey.arguments(List.copyOf(began.keySet())));
+    arguments.add(Sql.array("text", began.values().stream().map(Instant::toString).toList()));
+    sql.one(Boolean.class, NOTE_TRANSACTIONS, arguments.toArray());
   }
 
   private static RenewAnswer answer(LeaseKey lease, RenewRow row) {

@@ -122,6 +122,11 @@ public final class HandlerTransactions {
     return watch.runOnce();
   }
 
+  /** When each open transaction began by the ledger's clock, by the thread that works in it. */
+  public Map<Thread, Instant> beginnings() {
+    return watch.beginnings();
+  }
+
   private void runOwn(HandlerSession session, Instant claimedAt, Transaction transaction)
       throws Exception {
     Instant began = session.begin(transaction.timeoutMillis, claimedAt);
@@ -206,7 +211,7 @@ public final class HandlerTransactions {
     GuardedConnection work(Connection connection, Instant began) throws Exception {
       this.began = began;
       GuardedConnection guarded = new GuardedConnection(connection);
-      watched = watch.watch(connection, abandoned);
+      watched = watch.watch(connection, began, abandoned);
       try {
         done = work.run(guarded.proxy());
       } catch (Throwable e) {

@@ -4,6 +4,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,11 +29,14 @@ final class TransactionWatch {
   final class Watched implements AutoCloseable {
     private final Connection connection;
     private final BooleanSupplier abandoned;
+    private final Instant began;
+    private final Thread thread = Thread.currentThread();
     private final long sinceNanos = System.nanoTime();
     private final AtomicBoolean sending = new AtomicBoolean();
     private boolean wasAbandoned;
 
-    private Watched(Connection connection, BooleanSupplier abandoned) {
+    private Watched(Connection connection, Instant began, BooleanSupplier abandoned) {
+      this.began = began;
       this.connection = connection;
       this.abandoned = abandoned;
     }
@@ -86,10 +92,17 @@ final class TransactionWatch {
 
   private final Set<Watched> open = ConcurrentHashMap.newKeySet();
 
-  Watched watch(Connection connection, BooleanSupplier abandoned) {
-    Watched watched = new Watched(connection, abandoned);
+  /** Called by the thread that works in the transaction. */
+  Watched watch(Connection connection, Instant began, BooleanSupplier abandoned) {
+    Watched watched = new Watched(connection, began, abandoned);
     open.add(watched);
     return watched;
+  }
+
+  Map<Thread, Instant> beginnings() {
+    Map<Thread, Instant> all = new HashMap<>();
+    open.forEach(watched -> all.put(watched.thread, watched.began));
+    return all;
   }
 
   /** Returns how long to wait before the next call. */

@@ -1,3 +1,9 @@
+alter table escapement.task
+  -- The attempt whose worker was still renewing its lease at the kind's timeout; see renew().
+  add column timed_out_attempt int,
+  -- When the transaction of a slow handler began; see old_transactions().
+  add column transaction_began timestamptz;
+
 -- An uncertain task stays uncertain if it is quarantined by an action.
 alter table escapement.rule
   drop constraint rule_check2,

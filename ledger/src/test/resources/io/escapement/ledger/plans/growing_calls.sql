@@ -105,6 +105,8 @@ select claim_tasks('v', tasks('waiter')) -- task_leased
 select outcome(task('done'), 1), outcome(task('marked'), 1)
 select known_claims(tasks('running', 'done'), '{1,1}', array[now(), now()])
 select renew(tasks('running', 'running2'), '{1,9}'), fence(task('running'), 1) -- emptied:task
+select internal_timeout_notes(tasks('running', 'running2'), '{1,1}')
+select internal_note_transactions(tasks('running', 'running2'), '{1,1}', array[now(), now()])
 select internal_mark_one(task('running'), 1, null, null, now(), null)
 select internal_finalize_marks(tasks('running', 'done') || array(select generate_series(-40, -1)::bigint))
 select complete_tasks(tasks('running2', 'head'), '{1,1}')
@@ -229,7 +231,7 @@ select activity('work')
 select audit(task('due'), task('due') + 20) -- deferred_pkey
 
 -- Monitoring
-select figures() -- attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_leased task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity emptied:task_troubled_by_tenant
+select figures() -- application_login attempt budget deferred dispatch_limit enqueued ingest_position intent_pkey keyed_task_blocking kind_declaration limit_use_pkey refusal schedule_skipping stored_command stored_command_ready task task_leased task_parked task_pkey task_quarantined task_waiting emptied:enqueued_new emptied:enqueued_waiting_identity emptied:task_troubled_by_tenant
 
 -- Views
 select * from retrying -- task_troubled_by_tenant small:task emptied:task_troubled_by_kind

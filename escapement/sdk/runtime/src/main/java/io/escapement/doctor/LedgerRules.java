@@ -59,7 +59,8 @@ final class LedgerRules {
     if (kinds == 0) {
       found
           .about("kinds")
-          .warning("none is defined, so every request is invalid; call escapement.define_kind");
+          .warning(
+              "none is defined, so every request is invalid; start an application that declares its kinds, or call escapement.define_kind");
     }
     Duration difference = Duration.between(facts.clock(), now).abs();
     if (difference.compareTo(MAX_CLOCK_DIFFERENCE) > 0) {

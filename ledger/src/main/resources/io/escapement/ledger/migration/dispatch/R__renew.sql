@@ -4,6 +4,9 @@
 --   CANCEL_REQUESTED  renewed, but the worker should stop: a completion will not count
 --   BUSY              another transaction has locked the task; the lease is still valid
 --   LOST
+--
+-- Workers renew after a third of the remaining time, so a live one does so just before the timeout.
+-- That tells a timeout from a dead process, whose lease may end at the same time.
 create or replace function escapement.renew(p_tasks bigint[], p_attempts int[])
 returns table (answer text, left_micros bigint)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -24,11 +27,15 @@ begin
   ),
   renewed as (
     update task t
-    set lease_until = greatest(t.lease_until, (
-          select least(clock_timestamp() + k.lease, t.claimed_at + k.timeout,
-            -- as in lease_tasks(): the end of the idempotency key
-            case when t.uncertain then t.first_sent_at + c.key_retention end)
-          from kind k, channel c where k.name = t.kind and c.name = t.channel))
+    set (lease_until, timed_out_attempt) = (
+          select greatest(t.lease_until, least(clock_timestamp() + k.lease, t.claimed_at + k.timeout,
+                   -- as in lease_tasks(): the end of the idempotency key
+                   case when t.uncertain then t.first_sent_at + c.key_retention end)),
+                 case when t.action = 'RUN'
+                   and clock_timestamp() >= t.claimed_at + k.timeout - least(k.timeout / 3, '1 second')
+                   then t.attempt end
+          -- A faulty definition leaves the lease as it is.
+          from (select) one left join kind k on k.name = t.kind left join channel c on c.name = t.channel)
     where t.id = any(array(select id from held)) and t.lease_until > clock_timestamp()
     returning t.id, t.attempt, t.cancel_requested, t.lease_until
   )

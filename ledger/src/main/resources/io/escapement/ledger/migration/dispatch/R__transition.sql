@@ -50,7 +50,9 @@ begin
            case when t.attempt = 1 and t.record_waits_since >= t.record_due then t.record_waits_since else t.due_at end as due_at,
            t.cancel_requested, t.lease_owner, t.claimed_at, t.action, t.attempt,
            case when t.state = 'CLAIMED' or s.seen is null then t.attempt else t.attempt + 1 end as number,
-           s.seen, cut(s.detail, 8192) as detail, s.effect, cut(s.message_id, 1024) as message_id,
+           s.seen, s.effect, cut(s.message_id, 1024) as message_id,
+           case when s.seen = 'LEASE_EXPIRED' and c_observes and t.timed_out_attempt = t.attempt
+             then kind_timeout_note(t.kind) else cut(s.detail, 8192) end as detail,
            s.late, cut(s.late_detail, 8192) as late_detail, s.ord, s.marked_at,
            r.next_state, r.next_uncertain, r.returns_try, r.writes_effect,
            k.publish_result and r.writes_effect and s.effect <> '' as publishes,

@@ -65,7 +65,7 @@ as $$
                              'nothing limits it') end),
            case when s.of_others then 'find out who reads it: table pg_replication_slots;'
              when l.runs then 'see why the relay is slow: escapement doctor --part relay'
-             else 'start a relay: escapement relay' end
+             else replace(start_advice('relay'), 'start one', 'start a relay') end
     from slot s cross join (
       select count(*) > 0 as runs, count(*) filter (where state = 'LEADER') > 0 as leads
       from running where part = 'relay') l
@@ -95,8 +95,8 @@ as $$
              || coalesce('; ' || (select r.host || ' reports: ' || r.troubles[1] from running r
                                   where r.part = p.part and r.troubles <> '{}' limit 1), ''),
            case when exists (select from running r where r.part = p.part and r.troubles <> '{}')
-             then 'find the cause: escapement doctor --part '
-             else 'start one: escapement ' end || p.command
+             then 'find the cause: escapement doctor --part ' || p.command
+             else start_advice(p.command) end
     from (values
       ('relay', 'relay', 'no relay sends receipts, outcomes and hints to Kafka'),
       ('ingest', 'ingest', 'no ingest process reads requests'),
@@ -121,18 +121,11 @@ as $$
            problem, subject, null, detail, next_step
     from budget_problems()
     union all
-    select 5, 'LOOK', 'NO_HANDLER', d.kind, min(d.due_since),
-           format('no dispatcher has a handler for kind %s on channel %s, and its tasks are due',
-             d.kind, d.channel),
-           coalesce((
-             select format('start an instance of %s with the handler; if it was removed, delete the'
-                      ' schedule %s, and cancel its tasks: escapement cancel --kind %2$s', s.source, s.name)
-             from kind_declaration k join schedule s on (s.source, s.name) = (k.source, k.kind)
-             where k.kind = d.kind and s.declared),
-             'start its worker, or give a dispatcher its handler (in handlers/) or channel: escapement dispatch')
-    from late d
-    where d.workers is null and (d.lost_task is not null or exists (select from running where part = 'dispatcher'))
-    group by d.queue, d.kind, d.channel
+    select 5, 'LOOK', 'NO_HANDLER', d.kind, d.due_since, a.*
+    from (select queue, kind, channel, min(due_since) as due_since from late
+          where workers is null and (lost_task is not null or exists (select from running where part = 'dispatcher'))
+          group by queue, kind, channel) d,
+      unserved_advice(d.queue, d.kind, d.channel) a
     union all
     select 6, 'LOOK', 'CHANNEL_OUT', o.channel, null,
            format('the provider of channel %s is failing; the circuit breaker is open',
@@ -148,9 +141,12 @@ as $$
                where d.queue = any(r.queues)) end),
            case when locked then 'end that transaction; find it: select pid, usename, xact_start, query'
                   ' from pg_stat_activity where backend_xid is not null;'
+                when not d.workers and application_of(d.kind, d.channel) is not null
+                  then 'start another instance of ' || application_of(d.kind, d.channel)
                 when not d.workers then 'start another dispatcher: escapement dispatch'
                 when not d.dispatchers then 'start another worker'
-                else 'start another worker, or another dispatcher: escapement dispatch' end
+                else 'start another worker, or ' || coalesce('another instance of ' || application_of(d.kind, d.channel),
+                  'another dispatcher: escapement dispatch') end
     from (select distinct on (queue) * from late d
           where workers is not null and not held and not exists (select from outage o where o.channel = d.channel)
           order by queue, due_since) d,
@@ -158,10 +154,7 @@ as $$
     union all
     select 8, 'LOOK', 'PAUSED', format('%s %s', scope, name), since,
            format('%s %s is paused%s', scope, name, coalesce(': ' || reason, '')),
-           -- The name as a shell's argument.
-           format('escapement resume %s %s%s', scope, case when name like '-%' then '-- ' end,
-             case when name ~ '^[A-Za-z0-9_./:@%+=,-]+$' then name
-               else $q$'$q$ || replace(name, $q$'$q$, $q$'\''$q$) || $q$'$q$ end)
+           format('escapement resume %s %s%s', scope, case when name like '-%' then '-- ' end, shell_word(name))
     from pause
     union all
     select 8, 'LOOK', * from limit_problems()
@@ -181,16 +174,7 @@ as $$
            concat('check it, and start another', '; to stop it: kill -9 ' || nullif(pid, 0))
     from silent
     union all
-    select 12, 'LOOK', 'OLD_TRANSACTION', pid::text, xact_start,
-           format('a transaction of %s (%s) blocks vacuum, which slows down the ledger, and may lock limits',
-             usename, coalesce(nullif(application_name, ''), 'without a name')),
-           format('end it if that is safe: select pg_terminate_backend(%s);', pid)
-    from pg_stat_activity
-    -- Without the right pg_read_all_stats, the schema's owner sees the transaction but not its time.
-    where coalesce(xact_start < now() - interval '10 seconds', age(backend_xmin) > 100000)
-      and (backend_xmin is not null or backend_xid is not null)
-      and datname = current_database() and pid <> pg_backend_pid()
-      and backend_type = 'client backend'
+    select 12, 'LOOK', 'OLD_TRANSACTION', * from old_transactions()
     union all
     select 13, 'LOOK', 'PROCESS_TROUBLED', format('%s on %s', part, host), null,
            format('%s %s on %s reports: %s', part, pid, host, t.trouble), 'escapement doctor'

@@ -27,7 +27,7 @@ begin
     return false;
   end if;
   return pg_xact_status(c_locker::text::xid8) = 'in progress' and (
-    -- A savepoint has a later id than its transaction. For the time, see OLD_TRANSACTION.
+    -- A savepoint has a later id than its transaction. For the time, see old_transactions().
     select coalesce(xact_start < now() - interval '1 second', age(backend_xid) > 1000)
     from pg_stat_activity where datname = current_database() and age(backend_xid) >= c_age
     order by age(backend_xid) limit 1);

@@ -78,6 +78,11 @@ begin
   perform raise_fault('worker_fail', case
     when p_snooze not between '0' and '7 days' then 'p_snooze must be from 0 to 7 days'
     when p_snooze is not null and not p_retry then 'a snoozed task runs again; leave out p_retry' end);
+  -- The libraries may report a timeout just before the lease ends. They don't know where it is set.
+  if starts_with(p_error, 'the handler has exceeded its timeout') then
+    p_error := coalesce(
+      (select internal_timeout_notes(array[c.task], array[c.attempt])) || substring(p_error from '\n.*|$'), p_error);
+  end if;
   return (
     select case when o.answer = 'APPLIED' then o.state::text when o.outcome = 'COMPLETED' then 'DONE'
                 else 'LOST' end
