@@ -174,6 +174,10 @@ class ChannelOutagePostgresTest {
     world.awaitState("throws", "UNKNOWN parked");
     world.awaitState("dies", "UNKNOWN parked");
     assertThat(world.outcomes("hangs")).containsExactly("TIMEOUT");
+    assertThat(world.db.column("select detail from escapement.attempt where detail ~ 'timeout of'"))
+        .containsExactly(
+            "exceeded the channel's timeout of 3s; raise it with"
+                + " escapement.define_channel('unruly', p_timeout => …)\nno answer within PT3S");
     assertThat(world.outcomes("throws")).containsExactly("IO_ERROR");
     assertThat(world.outcomes("dies")).containsExactly("IO_ERROR");
     await().until(() -> number("kind = 'work' and state = 'DONE'") == 20);

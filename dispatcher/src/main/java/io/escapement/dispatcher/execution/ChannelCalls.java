@@ -70,6 +70,7 @@ public final class ChannelCalls {
   private final Breakers breakers;
   private final DispatchLedger ledger;
   private final ChannelContracts contracts;
+  private final CallTimeouts timeouts;
   private final Completer completer;
   private final Counters counters;
   private final ExecutorService threads =
@@ -97,6 +98,7 @@ public final class ChannelCalls {
     this.breakers = breakers;
     this.ledger = ledger;
     this.contracts = new ChannelContracts(ledger);
+    this.timeouts = new CallTimeouts(ledger, nanoClock);
     this.completer = completer;
     this.counters = counters;
   }
@@ -184,7 +186,7 @@ public final class ChannelCalls {
     permit.report(result.works(), took);
     counters.called(claimed.channel(), took);
     task.endCall();
-    completer.add(task, result.seen());
+    completer.add(task, timeouts.explain(task, result.seen(), took));
     if (destination.isEmpty() && claimed.action() == ClaimedTask.Action.SEND) {
       countUnauthorized(claimed.channel(), result.unauthorized());
     }
