@@ -258,7 +258,9 @@ export class Worker {
       const seconds = attempt.row.timeout_seconds;
       // The worker's own estimate of a lease ends a little early.
       if (performance.now() >= attempt.fetchedAt + (seconds - 1) * 1000) {
-        attempt.failure = { error: `the handler has exceeded its timeout of ${seconds} s` };
+        attempt.failure = {
+          error: `the handler has exceeded its timeout of ${seconds} s; raise the kind's option timeoutMs`,
+        };
         this.warn(`${attempt.name} failed: ${attempt.failure.error}`);
       } else {
         this.held.delete(attempt);

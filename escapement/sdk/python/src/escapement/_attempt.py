@@ -146,7 +146,8 @@ class Attempt:
         if frame and time.monotonic() >= self.fetched_at + self.timeout - 1:
             stack = "".join(traceback.format_stack(frame, limit=10))[-4000:]
             self.failure = Failure(
-                f"the handler has exceeded its timeout of {self.timeout:g} s\n{stack}"
+                f"the handler has exceeded its timeout of {self.timeout:g} s;"
+                f" raise the kind's option timeout\n{stack}"
             )
             log.warning("%s failed: %s", self, self.failure.error)
 
