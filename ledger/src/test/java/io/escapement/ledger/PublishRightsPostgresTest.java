@@ -58,6 +58,20 @@ class PublishRightsPostgresTest {
   }
 
   @Test
+  void anApplicationThatWasSetUpWithoutATopicIsToldTheOption() {
+    db.execute("select escapement.setup_application('rights_quiet')");
+
+    assertThatThrownBy(
+            () ->
+                LoginSession.as(
+                    db,
+                    "rights_quiet",
+                    "select escapement.publish('/rights_quiet', '1', 'both', 'v')"))
+        .hasMessageContaining("escapement setup APPLICATION --topic")
+        .hasMessageNotContaining("grant_kind");
+  }
+
+  @Test
   void aGrantOfTheWholeChannelIsNotNarrowed() throws SQLException {
     db.execute("select escapement.grant_kind('rights_shop', 'kafka')");
     setUp(SHOP, "more");

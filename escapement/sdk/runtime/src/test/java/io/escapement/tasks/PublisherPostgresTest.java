@@ -6,12 +6,14 @@ import static java.time.Duration.ofHours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.ledger.ApplicationSetup;
 import io.escapement.ledger.LoginSession;
 import io.escapement.ledger.TestLedger;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -102,6 +104,39 @@ class PublisherPostgresTest {
     ProducerRecord<String, String> record = paid();
     assertThat(publisher.publish(record, id(id))).isTrue();
     assertThat(publisher.publish(record, id(id))).isFalse();
+  }
+
+  @Test
+  void anApplicationWithTheServerNeedsOnlySetupToPublish() throws SQLException {
+    String login = "publisher_host";
+    TestLedger own = TestLedger.create();
+    try {
+      own.execute(new ApplicationSetup(login, login, true).script(false));
+      try (Connection host = LoginSession.connect(own, login)) {
+        Publisher<String, String> publisher =
+            JdbcTasks.builder(login)
+                .build()
+                .publisher(host, new StringSerializer(), new StringSerializer());
+        assertThatThrownBy(() -> publisher.publish(paid()))
+            .hasMessageContaining("escapement setup APPLICATION --topic");
+
+        own.execute(new ApplicationSetup(login, login, true, List.of("orders")).script(false));
+        assertThat(publisher.publish(paid(), id(id))).isTrue();
+        assertThatThrownBy(() -> publisher.publish(new ProducerRecord<>("mails", "sent")))
+            .hasMessageContaining("escapement setup APPLICATION --topic mails");
+        assertThat(
+                LoginSession.as(
+                    own, login, "select channel from escapement.internal_kafka_channels()"))
+            .as("its own dispatcher sends the records")
+            .containsExactly("kafka");
+      }
+      assertThatThrownBy(
+              () -> own.execute("select escapement.grant_kind('publisher_host', 'kafka')"))
+          .hasStackTraceContaining("needs no grant")
+          .hasStackTraceContaining("--topic");
+    } finally {
+      own.drop();
+    }
   }
 
   private Publisher<String, String> publisher() {

@@ -153,9 +153,11 @@ create or replace function escapement.require_kind(p_right text, p_kind text) re
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   if not may_use_kind(p_right, p_kind) then
-    raise exception 'type: % may not % requests of the kind %; an operator can allow it: select escapement.grant_kind(%, %)',
-      session_user, replace(p_right, 'enqueue', 'enqueue, cancel or reschedule'),
-      coalesce(cut(p_kind, 255), 'null'), quote_literal(session_user),
-      quote_nullable(cut(p_kind, 255)) using errcode = '28000';
+    raise exception 'type: % may not % requests of the kind %; an operator can allow it: %',
+      session_user, replace(p_right, 'enqueue', 'enqueue, cancel or reschedule'), coalesce(cut(p_kind, 255), 'null'),
+      case when p_right <> 'claim' and exists (select from kind where name = p_kind and name = 'kafka' and topics is not null)
+        then 'escapement setup APPLICATION --topic TOPIC'
+        else format('select escapement.grant_kind(%L, %L)', session_user, cut(p_kind, 255)) end
+      using errcode = '28000';
   end if;
 end $$;

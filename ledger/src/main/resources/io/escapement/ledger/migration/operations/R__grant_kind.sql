@@ -6,8 +6,12 @@ declare
 begin
   perform raise_fault(null, case
     when c_role is null then 'there is no role ' || coalesce(cut(p_login, 255), 'null')
-    when pg_has_role(c_role, 'escapement_operator', 'member') or pg_has_role(c_role, 'escapement_ingest', 'member')
-      then p_login || ' has the rights of escapement_operator or escapement_ingest and can''t be restricted; use a login without them'
+    when pg_has_role(c_role, 'escapement_operator', 'member')
+      then p_login || ' has the rights of escapement_operator and can''t be restricted; it needs no grant to use a kind.'
+        ' To restrict an application, give it a login without them'
+    when pg_has_role(c_role, 'escapement_ingest', 'member')
+      then p_login || ' may run ingest, as after setup --with-server, and can''t be restricted; it needs no grant to use a'
+        ' kind or to publish. To allow a topic: escapement setup APPLICATION --topic TOPIC'
   end);
 end $$;
 

@@ -13,8 +13,9 @@ return p_source = '/' || p_topic and (p_topic like '%.later' or p_topic like '%.
 create or replace function escapement.no_kafka_channel(p_name text) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return format('channel: there is no Kafka channel %L; an operator defines it with define_kafka_channel()',
-    cut(p_name, 128));
+  return format('channel: there is no Kafka channel %L; an operator defines it with %s', cut(p_name, 128),
+    case when p_name = 'kafka' then 'define_kafka_channel(), or with: escapement setup APPLICATION --topic TOPIC'
+         else 'define_kafka_channel()' end);
 end $$;
 
 -- Null if the request's data is not JSON.
@@ -66,8 +67,8 @@ begin
   elsif is_own_topic(c_topic) then
     return format('topic: %s belongs to Escapement or Kafka; choose another', c_topic);
   elsif not exists (select from unnest(p_topics) t where covers_kind(t, c_topic)) then
-    return format('topic: the channel %s may not write %s; an operator can allow it with define_kafka_channel()',
-      p_channel, c_topic);
+    return format('topic: the channel %s may not write %s; an operator can allow it with define_kafka_channel()%s',
+      p_channel, c_topic, case when p_channel = 'kafka' then ', or with: escapement setup APPLICATION --topic ' || c_topic end);
   elsif (c_record -> 'partition')::text !~ '^([0-9]{1,9}|null)$' then
     return 'partition: must be a whole number from 0 on';
   elsif jsonb_typeof(c_record -> 'headers') not in ('array', 'null') then

@@ -104,7 +104,7 @@ class PublisherKafkaTest {
       await().until(() -> outbox.received.contains("k3"));
       assertThat(outbox.received).containsExactly("k1", "k2", "k3");
       assertThatThrownBy(() -> outbox.publisher.publish(paid(0)))
-          .hasMessageContaining("grant_kind('outbox', 'kafka')");
+          .hasMessageContaining("escapement setup APPLICATION --topic");
       assertThatThrownBy(() -> events.channel("none").publish(paid(0)))
           .hasMessageContaining("define_kafka_channel");
     }
