@@ -10,6 +10,7 @@ import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.escapement.errors.ProducerRetries;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.logging.LogManager;
@@ -123,8 +124,8 @@ public final class Logging {
     throw new IllegalStateException("the logging library is not Logback");
   }
 
-  /** Keeps the console's levels when a file needs more detail. */
-  private static final class ConsoleFilter extends Filter<ILoggingEvent> {
+  /** Keeps the console's levels when a file needs more detail, and drops harmless retries. */
+  static final class ConsoleFilter extends Filter<ILoggingEvent> {
     private final boolean verbose;
 
     ConsoleFilter(boolean verbose) {
@@ -135,7 +136,10 @@ public final class Logging {
     public FilterReply decide(ILoggingEvent event) {
       boolean own = event.getLoggerName().startsWith(ESCAPEMENT);
       Level min = verbose ? (own ? Level.INFO : Level.WARN) : (own ? Level.WARN : Level.OFF);
-      return event.getLevel().isGreaterOrEqual(min) ? FilterReply.NEUTRAL : FilterReply.DENY;
+      return event.getLevel().isGreaterOrEqual(min)
+              && !ProducerRetries.isNoise(event.getLoggerName(), event.getMessage())
+          ? FilterReply.NEUTRAL
+          : FilterReply.DENY;
     }
   }
 }

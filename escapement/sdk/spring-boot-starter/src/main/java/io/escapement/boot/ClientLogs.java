@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.escapement.errors.ProducerRetries;
 import java.util.function.Supplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.core.LogEvent;
@@ -12,10 +13,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
+import org.slf4j.helpers.FormattingTuple;
+import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Drops the INFO lines of the Kafka clients, pools and Debezium that Escapement runs: a start has
- * hundreds. A level would not do, because the application's own clients use the same loggers.
+ * Fits Escapement's lines into an application's log. It drops the INFO lines of the Kafka clients,
+ * pools and Debezium that Escapement runs, of which a start has hundreds, and their harmless
+ * warnings. A level would not do, because the application's own clients use the same loggers.
+ * Escapement's own warnings get the {@link PropertyNames}.
  */
 public final class ClientLogs {
 
@@ -57,9 +62,10 @@ public final class ClientLogs {
   private static boolean hides(String level, String logger, @Nullable String message) {
     // Kafka 4 warns of each lookup of an offset in a partition that the consumer does not read.
     boolean harmless =
-        logger.endsWith(".OffsetFetcherUtils")
-            && message != null
-            && message.endsWith("no longer assigned");
+        (logger.endsWith(".OffsetFetcherUtils")
+                && message != null
+                && message.endsWith("no longer assigned"))
+            || ProducerRetries.isNoise(logger, message);
     if (!level.equals("INFO") && !harmless) {
       return false;
     }
@@ -71,6 +77,25 @@ public final class ClientLogs {
             ? Boolean.TRUE.equals(MARK.get()) && !runsTasks()
             : logger.startsWith("io.escapement.shaded."))
         && !LOG.isDebugEnabled();
+  }
+
+  private static boolean isOwnWarning(String level, String logger) {
+    return (level.equals("WARN") || level.equals("ERROR")) && logger.startsWith("io.escapement.");
+  }
+
+  /** A filter can't change a line, so it logs another. Returns whether it has. */
+  private static boolean replaces(
+      String level, String logger, String message, @Nullable Throwable thrown) {
+    String changed = PropertyNames.in(message);
+    if (changed.equals(message)) {
+      return false;
+    }
+    if (level.equals("WARN")) {
+      LoggerFactory.getLogger(logger).warn(changed, thrown);
+    } else {
+      LoggerFactory.getLogger(logger).error(changed, thrown);
+    }
+    return true;
   }
 
   /** Handlers and channels may use the application's clients. Channels have virtual threads. */
@@ -95,8 +120,15 @@ public final class ClientLogs {
         ch.qos.logback.classic.Logger logger,
         Level level,
         @Nullable String message,
-        Object[] arguments,
-        Throwable thrown) {
+        Object @Nullable [] arguments,
+        @Nullable Throwable thrown) {
+      if (message != null && isOwnWarning(level.toString(), logger.getName())) {
+        FormattingTuple line = MessageFormatter.arrayFormat(message, arguments);
+        Throwable cause = thrown == null ? line.getThrowable() : thrown;
+        if (replaces(level.toString(), logger.getName(), line.getMessage(), cause)) {
+          return FilterReply.DENY;
+        }
+      }
       return hides(level.toString(), logger.getName(), message)
           ? FilterReply.DENY
           : FilterReply.NEUTRAL;
@@ -123,10 +155,12 @@ public final class ClientLogs {
 
     @Override
     public Result filter(LogEvent event) {
-      return hides(
-              event.getLevel().name(),
-              event.getLoggerName(),
-              event.getMessage().getFormattedMessage())
+      String level = event.getLevel().name();
+      String logger = event.getLoggerName();
+      String message = String.valueOf(event.getMessage().getFormattedMessage());
+      return hides(level, logger, message)
+              || (isOwnWarning(level, logger)
+                  && replaces(level, logger, message, event.getThrown()))
           ? Result.DENY
           : Result.NEUTRAL;
     }

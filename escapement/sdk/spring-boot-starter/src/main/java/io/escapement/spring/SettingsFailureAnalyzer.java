@@ -1,5 +1,6 @@
 package io.escapement.spring;
 
+import io.escapement.boot.PropertyNames;
 import io.escapement.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
@@ -11,8 +12,9 @@ final class SettingsFailureAnalyzer extends AbstractFailureAnalyzer<ConfigExcept
   @Override
   protected @Nullable FailureAnalysis analyze(Throwable root, ConfigException cause) {
     return new FailureAnalysis(
-        String.valueOf(cause.getMessage()),
-        "Correct it as described. If it names a setting, the property has the prefix escapement.",
+        PropertyNames.in(String.valueOf(cause.getMessage())),
+        "Correct it as described. The defaults of escapement.ledger.* and escapement.kafka.* are"
+            + " spring.datasource.* and spring.kafka.*.",
         cause);
   }
 }
