@@ -1,6 +1,7 @@
 package io.escapement.spring;
 
 import io.escapement.boot.ApplicationServer;
+import io.escapement.boot.PropertyNames;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.springframework.boot.actuate.health.Status;
@@ -22,6 +23,8 @@ record DispatcherHealth(boolean up, Map<String, Object> details) {
     if (server != null) {
       details.putAll(server.states());
     }
+    details.replaceAll(
+        (name, value) -> value instanceof String text ? PropertyNames.in(text) : value);
     return new DispatcherHealth(up && (server == null || !server.hasFailed()), details);
   }
 
