@@ -1097,6 +1097,8 @@ table escapement.task (
   schedule text[],
   record_due timestamp with time zone,
   record_key bigint,
+  timed_out_attempt integer,
+  transaction_began timestamp with time zone,
   record_topic text,
   record_waits_since timestamp with time zone
 ) with (autovacuum_analyze_scale_factor=0.02, autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
@@ -1505,6 +1507,8 @@ view escapement.blocked_record_keys (
             schedule,
             record_due,
             record_key,
+            timed_out_attempt,
+            transaction_began,
             record_topic,
             record_waits_since
            FROM task
@@ -1849,6 +1853,8 @@ view escapement.key_heads (
             schedule,
             record_due,
             record_key,
+            timed_out_attempt,
+            transaction_began,
             record_topic,
             record_waits_since,
             internal_state(*) AS name,
@@ -2249,6 +2255,8 @@ view escapement.outstanding (
   schedule text[],
   record_due timestamp with time zone,
   record_key bigint,
+  timed_out_attempt integer,
+  transaction_began timestamp with time zone,
   record_topic text,
   record_waits_since timestamp with time zone
 ) as
@@ -2277,6 +2285,8 @@ view escapement.outstanding (
     schedule,
     record_due,
     record_key,
+    timed_out_attempt,
+    transaction_began,
     record_topic,
     record_waits_since
    FROM task
@@ -2307,6 +2317,8 @@ UNION ALL
     schedule,
     record_due,
     record_key,
+    timed_out_attempt,
+    transaction_began,
     record_topic,
     record_waits_since
    FROM task
@@ -2337,6 +2349,8 @@ UNION ALL
     schedule,
     record_due,
     record_key,
+    timed_out_attempt,
+    transaction_began,
     record_topic,
     record_waits_since
    FROM task
@@ -3416,6 +3430,13 @@ function escapement.application_id(p_source text, p_event_id text)
 comment The id under which an application knows a request: the reverse of newest_id(). It lacks the suffix of a
 replacement, or of a copy that release 0.3.0 has made. An application's own id may look like these.
 
+function escapement.application_of(p_kind text, p_channel text)
+  returns text
+  language sql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3570924ec79bbef36fd544105bdf14a5
+comment The application whose code runs a kind's tasks on a channel; null if none has declared that.
+
 function escapement.apply_budget_deltas()
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -3607,6 +3628,13 @@ function escapement.cause(p_detail text)
   language sql, immutable, parallel unsafe
   RETURN regexp_replace("left"(split_part(COALESCE(p_detail, ''::text), chr(10), 1), 200), '\d+'::text, 'N'::text, 'g'::text)
 comment The first line of what an attempt reported, without numbers, so that equal causes look equal.
+
+function escapement.channel_timeout_note(p_channel text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 061a1b3b6e52d0c0649593cf81d0c6ec
+comment The same for a channel. Only Spring applications declare channels.
 
 function escapement.charge_budgets(p_tenants text[], p_tasks bigint[], p_bytes bigint[])
   returns void
@@ -4328,7 +4356,7 @@ comment The channels of a notification: those of the kind that the recipient has
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key, task.record_topic, task.record_waits_since FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR ((t.state = 'FAILED'::escapement.task_state) AND (EXISTS ( SELECT FROM escapement.failed_record WHERE (failed_record.task_id = t.id) OFFSET 0))) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
+  BEGIN ATOMIC SELECT (NOT (EXISTS ( SELECT FROM (( SELECT (ended_before.i).namespace AS namespace UNION ALL SELECT intent_source.source FROM escapement.intent_source WHERE ((intent_source.intent_id = (ended_before.i).id) AND starts_with((ended_before.i).namespace, 'escapement:'::text))) s(source) LEFT JOIN LATERAL ( SELECT task.id, task.intent_id, task.tenant, task.kind, task.channel, task.queue, task.slot, task.bytes, task.state, task.due_at, task.attempt, task.tries_left, task.max_attempts, task.action, task.claimed_at, task.lease_owner, task.lease_until, task.uncertain, task.first_sent_at, task.cancel_requested, task.expires_at, task.key_hash, task.schedule, task.record_due, task.record_key, task.timed_out_attempt, task.transaction_began, task.record_topic, task.record_waits_since FROM escapement.task WHERE ((task.id >= (ended_before.i).first_task) AND (task.id < ((ended_before.i).first_task + (ended_before.i).task_count)))) t ON (true)) WHERE ((t.state < 'DONE'::escapement.task_state) OR ((t.state = 'FAILED'::escapement.task_state) AND (EXISTS ( SELECT FROM escapement.failed_record WHERE (failed_record.task_id = t.id) OFFSET 0))) OR (( SELECT attempt.finished_at FROM escapement.attempt WHERE ((attempt.task_id = t.id) AND (attempt.number = t.attempt))) > ended_before.p_before) OR (EXISTS ( SELECT FROM escapement.enqueued WHERE ((enqueued.source = s.source) AND (enqueued.event_id = (ended_before.i).event_id)) OFFSET 0)) OR ((t.state = 'CANCELLED'::escapement.task_state) AND (EXISTS ( SELECT FROM unnest(ARRAY[''::text, ('#'::text || t.id)]) suffix(suffix), LATERAL ( SELECT FROM escapement.operator_action WHERE ((operator_action.target = (((s.source || '|'::text) || (ended_before.i).event_id) || suffix.suffix)) AND (operator_action.at > ended_before.p_before) AND starts_with(operator_action.result, 'CANCELLED'::text))) o))))))); END
 comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
 A task ends with its last attempt, or with a cancellation in the audit log. A failed record stays
 until somebody acts.
@@ -5227,6 +5255,18 @@ present name first. "known" has those under which a request KIND/ID exists, in t
 the name for a new request. It is a former one while a dispatcher runs that has only that one, because
 its instance would not find the id under the present name, and could schedule it again.
 
+function escapement.internal_note_transactions(p_tasks bigint[], p_attempts integer[], p_began timestamp with time zone[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body dfeb09303394c992418768ffa8313bc2
+grant execute to escapement_dispatcher
+comment Stores when the transactions of running handlers began, so that old_transactions() can name their
+tasks. Dispatchers call it for slow handlers only, on another connection. It skips locked tasks.
+
 function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition integer, p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_cancels boolean[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5482,6 +5522,17 @@ function escapement.internal_tasks_of_claim(p_owner text, p_queue text, p_age_mi
 grant execute to escapement_dispatcher
 comment The tasks that a claim has leased, which was sent less than p_age_millis ago.
 
+function escapement.internal_timeout_notes(p_tasks bigint[], p_attempts integer[])
+  returns SETOF text
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body ae31e4a34b06d8ffdc0371bc91b4c6cd
+grant execute to escapement_dispatcher
+comment What to say if running attempts don't end in time; one row for each, in order. It is null if the
+attempt has ended, and for a handler until its timeout is about to end.
+
 function escapement.internal_timers(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_from timestamp with time zone, p_until timestamp with time zone, p_limit integer)
   returns TABLE(task_id bigint, tenant text, slot integer, wake_at timestamp with time zone, claimed boolean)
   language plpgsql, stable, parallel unsafe, security definer
@@ -5570,7 +5621,7 @@ function escapement.is_held_open(p_task bigint, p_queue text, p_kind text, p_cha
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body f359dfacc2460981fe0c8dfb16aee512
+  body 8f724a36d21828fbba74ee7dfc6477ab
 comment Whether a transaction that began more than a second ago has locked a task; a claim ends sooner.
 Without p_task, it examines a waiting task with this route and due time. It takes no lock itself.
 
@@ -5796,6 +5847,13 @@ function escapement.key_wait(t escapement.task)
   body 5322a9c89b60929faceda12d20a9f448
 comment What a follower waits for, for history(). The head may be another application's, so only its
 number is named.
+
+function escapement.kind_timeout_note(p_kind text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 669049619ff0a478f66851d5bea818d8
+comment Names the timeout of a kind, and where it is set.
 
 function escapement.kinds_with_right(p_right text, p_kinds text[] DEFAULT NULL::text[])
   returns text[]
@@ -6345,7 +6403,7 @@ function escapement.no_kafka_channel(p_name text)
   returns text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 067006a785c6a86343fd06e1eeccf356
+  body 34a6cc1c7ca39842894da2c1ab71249a
 
 function escapement.note_delayed_records(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
@@ -6406,6 +6464,16 @@ function escapement.occurrence_id(name text, at timestamp with time zone)
   returns text
   language sql, stable, parallel unsafe
   RETURN ((name || '/'::text) || escapement.iso(at))
+
+function escapement.old_transactions()
+  returns TABLE(subject text, since timestamp with time zone, detail text, next_step text)
+  language plpgsql, stable, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body fc7767cf93db7ad58aa63a3ab3272e87
+comment The transactions that block vacuum. That of a handler with a lease is found by the time of its
+beginning, or by the name of a worker's session, which is its token.
 
 function escapement.oldest_due(p_queue text, p_slots integer[], p_kinds text[], p_channels text[], p_limited escapement.lane[], p_limit integer, p_denied text[] DEFAULT NULL::text[])
   returns bigint[]
@@ -6640,7 +6708,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 657ec6861b8c321c32ca70635f2ccacd
+  body 9c816492154639ff74f665d42f088e45
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -6864,7 +6932,7 @@ function escapement.record_fault(p_channel text, p_topics text[], p_subject text
   returns text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 6066b041a893670f2cdfad3780a1deef
+  body 312d85f1c1e370994936c016100edbf0
 comment Why the record of a request is invalid; null if it is valid. A request without data only cancels
 the record with the same subject.
 
@@ -7010,7 +7078,7 @@ function escapement.renew(p_tasks bigint[], p_attempts integer[])
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 832cef43551d0f4c026d0440653a4980
+  body 4d413b7f5e099551273bfc9f1559b97e
 grant execute to escapement_dispatcher
 comment Renews leases, at most until their kind's timeout. Returns one row per lease, in order. The row
 has the remaining time, because the kind's lease may have changed since the claim. The answers:
@@ -7018,6 +7086,9 @@ has the remaining time, because the kind's lease may have changed since the clai
   CANCEL_REQUESTED  renewed, but the worker should stop: a completion will not count
   BUSY              another transaction has locked the task; the lease is still valid
   LOST
+
+Workers renew after a third of the remaining time, so a live one does so just before the timeout.
+That tells a timeout from a dead process, whose lease may end at the same time.
 
 function escapement.repeat_claim(p_owner text, p_tasks bigint[])
   returns SETOF escapement.claim_answer
@@ -7128,7 +7199,7 @@ function escapement.require_kind(p_right text, p_kind text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 0a5854cb38c3fdfeaefa5374549f0fb7
+  body 5fbf608fe35ab955bfa3db409b18f410
 comment Raises an error unless the session's login has a right for a kind.
 
 function escapement.require_kind_name(p_name text)
@@ -7171,7 +7242,7 @@ function escapement.require_restrictable(p_login text)
   returns void
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 2176ea43a7a8d7d83c33c8ff03d196fd
+  body 28dec5137d23dc1683909be2ff3343ae
 comment Raises an error unless a role exists and kind grants would restrict it.
 
 function escapement.require_source(p_source text)
@@ -7727,6 +7798,12 @@ comment Pauses a locked schedule because nobody declares it, or ends such a paus
 position, because its application may only be down. The policy for missed occurrences then
 applies.
 
+function escapement.setting_time(p_time interval)
+  returns text
+  language sql, immutable, parallel unsafe
+  BEGIN ATOMIC SELECT (div(millis.millis, (u.millis_of_unit)::numeric) || u.unit) FROM round((EXTRACT(epoch FROM setting_time.p_time) * (1000)::numeric)) millis(millis), ( VALUES (3600000,'h'::text), (60000,'m'::text), (1000,'s'::text), (1,'ms'::text)) u(millis_of_unit, unit) WHERE ((millis.millis % (u.millis_of_unit)::numeric) = (0)::numeric) ORDER BY u.millis_of_unit DESC LIMIT 1; END
+comment A time as settings and annotations have it, like 10m.
+
 function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
   language plpgsql, volatile, parallel unsafe
@@ -7765,6 +7842,12 @@ function escapement.shares_queue(p_queue text, p_kinds text[], p_channels text[]
 grant execute to escapement_dispatcher
 comment Whether another running dispatcher of a queue can't run some tasks that this worker can. Such
 tasks wait in that dispatcher's slots until another dispatcher takes them over.
+
+function escapement.shell_word(p_text text)
+  returns text
+  language sql, immutable, parallel unsafe
+  RETURN CASE WHEN (p_text ~ '^[A-Za-z0-9_./:@%+=,-]+$'::text) THEN p_text ELSE ((''''::text || replace(p_text, ''''::text, '''\'''''::text)) || ''''::text) END
+comment A text as a shell's argument.
 
 function escapement.shortage(g escapement.budget, b escapement.budget, tasks bigint, bytes bigint)
   returns text
@@ -7810,6 +7893,13 @@ function escapement.stale_sessions()
   body c3e872ea90aaf8611a5815e0c46beda2
 comment The login's sessions that are named after the token of an ended attempt. A frozen or hanging handler
 keeps its row locks there, and the task's next attempt would wait for them.
+
+function escapement.start_advice(p_command text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b41725bec61a9b8c930dd477e62b50ca
+comment How to start the first relay, ingest or dispatcher. p_command is the distribution's command for it.
 
 function escapement.state_of(t escapement.task)
   returns escapement.task_state
@@ -8112,7 +8202,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body cb73bd00c6d739c5a6f2fa36256ce0bc
+  body 20ba7175bda7276e238f626790e12b96
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -8182,6 +8272,13 @@ grant execute to escapement_reader
 comment The routes of a queue with due tasks that a worker with these kinds and channels can't run, each
 with its oldest due time. It skips paused tasks, the lanes in p_limited, and kinds that the login
 may neither claim nor read.
+
+function escapement.unserved_advice(p_queue text, p_kind text, p_channel text, OUT detail text, OUT next_step text)
+  returns record
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body d02b741ebe59a2dcbf3b085c4ef93373
+comment Why no running process takes the due tasks of a route, and what to do.
 
 function escapement.unused(reserved bigint, used bigint)
   returns bigint
@@ -8372,7 +8469,7 @@ function escapement.worker_fail(p_token text, p_error text DEFAULT NULL::text, p
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 9889ad5dd652ef3a6c803e915c2dc660
+  body 81c00d41d718d09a1fd90bfdeb0901d3
 grant execute to escapement_dispatcher
 comment Ends an attempt without completing its task. The task is retried after the kind's backoff, or not
 at all without p_retry. With p_snooze, it runs again after that time and keeps its try.

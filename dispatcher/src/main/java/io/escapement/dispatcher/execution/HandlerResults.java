@@ -58,7 +58,7 @@ final class HandlerResults {
         claimed.task(), claimed.attempt(), describe(task, cause), NO_CONNECTION_DELAY);
   }
 
-  /** Logs nothing after a stop or cancellation. {@link Renewer} has logged a timeout. */
+  /** Logs nothing after a stop or cancellation. {@link SlowHandlers} has logged a timeout. */
   private String describe(InFlightTask task, Throwable thrown) {
     return stopping || task.isCancelled() || task.exceededTimeout() != null
         ? HandlerFailures.describe(thrown)

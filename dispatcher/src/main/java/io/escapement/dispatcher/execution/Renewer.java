@@ -1,16 +1,12 @@
 package io.escapement.dispatcher.execution;
 
-import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.LeaseKey;
 import io.escapement.ledger.dispatch.RenewAnswer;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -22,9 +18,6 @@ import org.slf4j.LoggerFactory;
  * ledger's answers also show which leases are lost and which tasks must be cancelled. {@link
  * #stopExpired} does not call the ledger, because an outage of the ledger may be the reason why
  * leases expire.
- *
- * <p>For slow handlers only, it also learns from the ledger which leases end with their kind's
- * timeout, and tells it which transactions are theirs.
  */
 public final class Renewer {
 
@@ -37,23 +30,20 @@ public final class Renewer {
   /** A new task with a lease shorter than this wakes the renewer up. */
   private static final long SHORT_LEASE_NANOS = 4 * MAX_WAIT_NANOS;
 
-  /** Half of the age from which {@code status} reports a transaction. */
-  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(5);
-
   private final DispatchLedger ledger;
   private final LongSupplier nanoClock;
   private final HandlerPool pool;
   private final Counters counters;
   private final Semaphore shortLease = new Semaphore(0);
   private final List<InFlightTasks> inFlight = new CopyOnWriteArrayList<>();
-  private final HandlerFailures failures = new HandlerFailures();
-  private Map<LeaseKey, Instant> notedTransactions = Map.of();
+  private final SlowHandlers slowHandlers;
 
   public Renewer(
       DispatchLedger ledger, HandlerPool pool, Counters counters, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.ledger = ledger;
     this.pool = pool;
+    this.slowHandlers = new SlowHandlers(ledger);
     this.counters = counters;
   }
 
@@ -81,7 +71,7 @@ public final class Renewer {
         if (task.needsRenewal(now)) {
           expiring.add(task);
         }
-        if (now - task.claimedNanos() > SLOW_NANOS && task.isHandlerRunning()) {
+        if (SlowHandlers.isSlow(task, now)) {
           slow.add(task);
         }
         wait = Math.min(wait, task.leaseNanos() / 10);
@@ -90,13 +80,7 @@ public final class Renewer {
     for (int from = 0; from < expiring.size(); from += BATCH) {
       renew(expiring.subList(from, Math.min(from + BATCH, expiring.size())));
     }
-    try {
-      expectTimeouts(expiring);
-      noteTransactions(slow);
-    } catch (LedgerException e) {
-      // They only improve messages, and the loop's backoff would delay renewals.
-      LOG.debug("could not exchange notes about slow handlers with the ledger", e);
-    }
+    slowHandlers.exchangeNotes(expiring, slow);
     if (shortLease.tryAcquire(Math.max(wait, MIN_WAIT_NANOS), TimeUnit.NANOSECONDS)) {
       shortLease.drainPermits();
     }
@@ -117,43 +101,6 @@ public final class Renewer {
         case RenewAnswer.Busy busy -> LOG.debug("lease of task {} is locked", busy.task());
         case RenewAnswer.Lost lost -> lose(one);
       }
-    }
-  }
-
-  /** Asks only about handlers whose renewal was clearly shorter than a whole lease. */
-  private void expectTimeouts(List<InFlightTask> renewed) {
-    List<InFlightTask> ending = new ArrayList<>();
-    for (InFlightTask task : renewed) {
-      if (task.isHandlerRunning() && task.leaseNanos() < task.claimed().lease().toNanos() * 0.9) {
-        ending.add(task);
-      } else {
-        task.expectTimeout(null);
-      }
-    }
-    if (!ending.isEmpty()) {
-      Map<LeaseKey, String> notes =
-          ledger.attempts().timeoutNotes(ending.stream().map(InFlightTask::key).toList());
-      ending.forEach(task -> task.expectTimeout(notes.get(task.key())));
-    }
-  }
-
-  /** Tells the ledger of each transaction once. */
-  private void noteTransactions(List<InFlightTask> slow) {
-    Map<Thread, Instant> beginnings =
-        slow.isEmpty() ? Map.of() : ledger.transactions().beginnings();
-    Map<LeaseKey, Instant> open = new HashMap<>();
-    for (InFlightTask task : slow) {
-      Thread handler = task.handlerThread();
-      Instant began = handler == null ? null : beginnings.get(handler);
-      if (began != null) {
-        open.put(task.key(), began);
-      }
-    }
-    Map<LeaseKey, Instant> unknown = new HashMap<>(open);
-    notedTransactions.forEach(unknown::remove);
-    notedTransactions = open;
-    if (!unknown.isEmpty()) {
-      ledger.attempts().noteTransactions(unknown);
     }
   }
 
@@ -183,11 +130,7 @@ public final class Renewer {
       return;
     }
     if (!pool.releaseIfHeldUp(task)) {
-      Thread handler = task.handlerThread();
-      String timeout = task.timeOut();
-      if (timeout != null && handler != null) {
-        failures.timedOut(task.claimed(), timeout, handler.getStackTrace());
-      } else {
+      if (!slowHandlers.timeOut(task)) {
         LOG.info(
             "task {} has lost the lease of attempt {}", task.key().task(), task.key().attempt());
       }

@@ -4,8 +4,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * Publishes records to Kafka after the caller's transaction has committed, now or later. A reader
- * of committed records gets each once. An operator allows the topics with {@code
- * define_kafka_channel}.
+ * of committed records gets each once. An operator allows the topics with {@code escapement setup
+ * --topic}.
  *
  * <p>Each record is a task, and the methods work and fail like those of {@link Tasks}. The record's
  * timestamp is ignored: it gets the time at which it is sent.

@@ -1,5 +1,6 @@
 package com.example.billing;
 
+import io.escapement.tasks.NewTask;
 import static com.example.Servers.admin;
 import static com.example.Servers.await;
 import static com.example.Servers.awaitState;
@@ -55,6 +56,9 @@ class JdbcApplicationTest {
   @TaskKind("billing.early")
   record Early(long id) {}
 
+  @TaskKind("billing.early-too")
+  record EarlyToo() {}
+
   @TaskKind("billing.late")
   record Late(long id) {}
 
@@ -102,6 +106,7 @@ class JdbcApplicationTest {
     @Override
     public void afterPropertiesSet() {
       tasks.schedule(new Early(1), id(1));
+      tasks.scheduleAll(List.of(new NewTask(new EarlyToo())));
     }
 
     @Override
@@ -111,6 +116,9 @@ class JdbcApplicationTest {
 
     @OnTask
     void early(Early task) {}
+
+    @OnTask
+    void earlyToo(EarlyToo task) {}
   }
 
   static class OtherHandler {
