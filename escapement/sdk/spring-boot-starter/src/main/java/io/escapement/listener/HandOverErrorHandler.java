@@ -55,6 +55,15 @@ public abstract class HandOverErrorHandler implements CommonErrorHandler {
       MessageListenerContainer container) {
     Listener listener = new Listener(container);
     stopIfUnsupported(listener, consumer, thrown);
+    listener.watch();
+    if (listener.hasSucceeded(record)) {
+      LOG.error("{} has succeeded, but its reply or its commit failed", listener.name(), thrown);
+      return true;
+    }
+    if (ListenerCall.isRetry(record)) {
+      LOG.error("{} failed after its retry had returned", listener.name(), thrown);
+      return true;
+    }
     LOG.debug("{} failed", listener.name(), thrown);
     String failure = Texts.oneLine(NestedExceptionUtils.getMostSpecificCause(thrown));
     try {

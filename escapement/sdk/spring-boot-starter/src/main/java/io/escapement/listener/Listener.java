@@ -8,7 +8,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.ContainerProperties;
@@ -17,9 +20,11 @@ import org.springframework.kafka.listener.MessageListener;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
+import org.springframework.kafka.listener.adapter.HandlerAdapter;
+import org.springframework.kafka.listener.adapter.MessagingMessageListenerAdapter;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
-/** Reads the configuration of a listener's container. */
+/** A listener's container, with its configuration. */
 record Listener(MessageListenerContainer container) {
 
   ListenerName name() {
@@ -75,6 +80,47 @@ record Listener(MessageListenerContainer container) {
     return target;
   }
 
+  /** Spring's adapter of a {@code @KafkaListener}, also behind the container's advice chain. */
+  private @Nullable MessagingMessageListenerAdapter<?, ?> adapter() {
+    Object target = target();
+    return Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(target), target)
+            instanceof MessagingMessageListenerAdapter<?, ?> adapter
+        ? adapter
+        : null;
+  }
+
+  /** Spring has no getter for it. */
+  private static @Nullable HandlerAdapter handler(@Nullable Object adapter) {
+    return adapter == null ? null : (HandlerAdapter) field(adapter, "handlerMethod");
+  }
+
+  /** Puts an {@link AwaitingHandler} around the method of a {@code @KafkaListener}, once. */
+  void watch() {
+    MessagingMessageListenerAdapter<?, ?> adapter = adapter();
+    HandlerAdapter handler = handler(adapter);
+    if (adapter != null && handler != null && !(handler instanceof AwaitingHandler)) {
+      adapter.setHandlerMethod(AwaitingHandler.around(handler));
+    }
+  }
+
+  /**
+   * Whether this thread has just delivered a record with success, so that a failure came from a
+   * later step. False if the application wraps the listener: a wrapper that fails may undo the
+   * work.
+   */
+  boolean hasSucceeded(ConsumerRecord<?, ?> record) {
+    Object layer = properties().getMessageListener();
+    while (layer instanceof DelegatingMessageListener<?> wrapper && isSpringsOwn(wrapper)) {
+      layer = wrapper.getDelegate();
+    }
+    return layer != null && isSpringsOwn(layer) && AwaitingHandler.hasSucceeded(record);
+  }
+
+  private static boolean isSpringsOwn(Object layer) {
+    return !AopUtils.isAopProxy(layer)
+        && layer.getClass().getPackageName().equals(HandlerAdapter.class.getPackageName());
+  }
+
   /** Why its records can't be retried, with the fix. */
   Optional<String> refusal() {
     return Optional.ofNullable(unsupportedFeature())
@@ -92,6 +138,13 @@ record Listener(MessageListenerContainer container) {
     if (properties().getKafkaAwareTransactionManager() != null
         || field(properties(), "transactionManager") != null) {
       return "has a container with a transaction manager";
+    }
+    HandlerAdapter handler = handler(adapter());
+    Optional<String> method =
+        (handler == null ? ListenerMethods.ofImplementation(target()) : ListenerMethods.of(handler))
+            .asynchronous();
+    if (method.isPresent()) {
+      return "is asynchronous (" + method.get() + ")";
     }
     if (properties().isAsyncAcks()
         || (target() instanceof AsyncRepliesAware replies && replies.isAsyncReplies())) {

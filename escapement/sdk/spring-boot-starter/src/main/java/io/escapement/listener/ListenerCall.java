@@ -2,9 +2,14 @@ package io.escapement.listener;
 
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.kafka.KafkaException;
 import org.springframework.kafka.listener.ListenerUtils;
 import org.springframework.kafka.listener.MessageListener;
@@ -14,6 +19,12 @@ import org.springframework.kafka.support.KafkaUtils;
 
 /** Calls a listener once, as its container would, but without a consumer. */
 final class ListenerCall implements Acknowledgment {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ListenerCall.class);
+
+  /** Records are compared by identity. */
+  private static final Set<ConsumerRecord<?, ?>> RETRIES =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   /** The real consumer is not thread-safe, and its position is elsewhere. */
   @SuppressWarnings("unchecked") // It returns no records.
@@ -40,16 +51,22 @@ final class ListenerCall implements Acknowledgment {
     this.listener = listener;
   }
 
+  /** Spring Kafka 4 passes a failure of a future to the error handler, also that of a retry. */
+  static boolean isRetry(ConsumerRecord<?, ?> record) {
+    return RETRIES.contains(record);
+  }
+
   void run(ConsumerRecord<Object, Object> record) {
     RecordInterceptor<Object, Object> interceptor =
         Objects.requireNonNullElse(listener.interceptor(), (same, consumer) -> same);
+    listener.watch();
     KafkaUtils.setConsumerGroupId(listener.container().getGroupId());
     try {
       interceptor.setupThreadState(NO_CONSUMER);
       intercept(interceptor, record);
     } finally {
       KafkaUtils.clearConsumerGroupId();
-      interceptor.clearThreadState(NO_CONSUMER);
+      afterwards("clearThreadState", () -> interceptor.clearThreadState(NO_CONSUMER));
     }
     if (nacked) {
       throw new KafkaException("the listener called nack");
@@ -62,14 +79,35 @@ final class ListenerCall implements Acknowledgment {
     ConsumerRecord<Object, Object> reported = Objects.requireNonNullElse(passed, record);
     try {
       if (passed != null) {
-        deliver(passed);
+        deliverAndReply(passed);
       }
-      interceptor.success(reported, NO_CONSUMER);
-    } catch (RuntimeException e) {
-      interceptor.failure(reported, e, NO_CONSUMER);
+      afterwards("success", () -> interceptor.success(reported, NO_CONSUMER));
+    } catch (Exception e) {
+      afterwards("failure", () -> interceptor.failure(reported, e, NO_CONSUMER));
       throw e;
     } finally {
-      interceptor.afterRecord(reported, NO_CONSUMER);
+      afterwards("afterRecord", () -> interceptor.afterRecord(reported, NO_CONSUMER));
+    }
+  }
+
+  /** Only the listener decides whether it runs again. */
+  private void afterwards(String method, Runnable callback) {
+    try {
+      callback.run();
+    } catch (Throwable e) {
+      LOG.error("RecordInterceptor.{} failed in a retry of {}", method, listener.name(), e);
+    }
+  }
+
+  private void deliverAndReply(ConsumerRecord<Object, Object> record) {
+    RETRIES.add(record);
+    try {
+      deliver(record);
+    } catch (RuntimeException | Error e) {
+      if (!listener.hasSucceeded(record)) {
+        throw e;
+      }
+      LOG.error("{} has succeeded in a retry, but its reply failed", listener.name(), e);
     }
   }
 

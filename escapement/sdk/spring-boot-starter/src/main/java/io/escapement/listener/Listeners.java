@@ -22,7 +22,7 @@ public final class Listeners {
     this.context = context;
   }
 
-  /** Fails the start if a listener has this error handler, but can't be retried. */
+  /** Prepares the listeners with this error handler. Fails the start if one can't be retried. */
   public void requireSupported(CommonErrorHandler handler) {
     for (Listener listener : all()) {
       if (listener.container() instanceof AbstractMessageListenerContainer<?, ?> container
@@ -32,6 +32,7 @@ public final class Listeners {
           throw new ConfigException(refusal.get());
         }
         listener.topics().forEach(topic -> require(listener.name(), topic, 0));
+        listener.watch();
       }
     }
   }

@@ -2,10 +2,9 @@ package io.escapement.spring;
 
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
+import io.escapement.boot.DeferredTypes;
 import io.escapement.config.ConfigException;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import org.springframework.core.ResolvableType;
 
 /**
@@ -27,21 +26,6 @@ record TaskMethod(
   }
 
   private static final int MAX_TASKS_PER_TRANSACTION = 5_000;
-
-  /**
-   * Return types whose work is not done when the method returns. They are listed by name, because
-   * some are from optional libraries.
-   */
-  private static final Set<String> DEFERRED =
-      Set.of(
-          InTransaction.class.getName(),
-          "java.lang.Runnable",
-          "java.util.concurrent.Callable",
-          "java.util.concurrent.CompletionStage",
-          "java.util.concurrent.Flow$Publisher",
-          "java.util.concurrent.Future",
-          "java.util.stream.BaseStream",
-          "org.reactivestreams.Publisher");
 
   static List<TaskMethod> among(List<BeanMethod> methods) {
     return methods.stream()
@@ -98,9 +82,7 @@ record TaskMethod(
   }
 
   private static boolean isDeferred(Class<?> type) {
-    return DEFERRED.contains(type.getName())
-        || (type.getSuperclass() != null && isDeferred(type.getSuperclass()))
-        || Arrays.stream(type.getInterfaces()).anyMatch(TaskMethod::isDeferred);
+    return InTransaction.class.isAssignableFrom(type) || DeferredTypes.includes(type);
   }
 
   private static boolean is(ResolvableType type, Class<?> element, boolean inList) {

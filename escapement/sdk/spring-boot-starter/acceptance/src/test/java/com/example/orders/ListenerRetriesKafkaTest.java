@@ -114,7 +114,7 @@ class ListenerRetriesKafkaTest {
                 "bootstrap.servers", Servers.properties().get("spring.kafka.bootstrap-servers")));
     kafka
         .createTopics(
-            Stream.of("orders", "manual", "control", "batches")
+            Stream.of("orders", "manual", "control", "batches", "future")
                 .map(name -> new NewTopic(name, 1, (short) 1))
                 .toList())
         .all()
@@ -173,6 +173,15 @@ class ListenerRetriesKafkaTest {
     await().until(() -> !last.deliveries("audit").isEmpty());
     assertThat(failed.deliveries("audit")).hasSize(1);
     assertThat(last.offset()).isEqualTo(failed.offset() + 2);
+  }
+
+  @Test
+  @Tag("both-boots")
+  void theRetriesOfAFutureThatIsDeclaredAsAnObjectEnd() {
+    Sent failed = send("future", null, ORDER, ALWAYS);
+    failed.awaitTasks("QUARANTINED");
+    assertThat(failed.deliveries("future")).hasSize(3);
+    assertThat(failed.attempts()).contains("the warehouse is closed");
   }
 
   @Test

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.consumer.Consumer;
@@ -18,6 +19,7 @@ import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ConcurrentMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties.AckMode;
 import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.RecordInterceptor;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.transaction.annotation.Transactional;
@@ -34,6 +36,21 @@ class OrderService {
   public record Order(int number) {}
 
   record Delivery(String group, ConsumerRecord<String, ?> record, long nanos) {}
+
+  private static final class Interceptor implements RecordInterceptor<Object, Object> {
+    @Override
+    public ConsumerRecord<Object, Object> intercept(
+        ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer) {
+      record.headers().add("intercepted", null);
+      return record;
+    }
+
+    /** Throws in a retry, which has no consumer. */
+    @Override
+    public void success(ConsumerRecord<Object, Object> record, Consumer<Object, Object> consumer) {
+      consumer.groupMetadata();
+    }
+  }
 
   static final Duration BACKOFF = Duration.ofMillis(200);
   static final List<Delivery> deliveries = new CopyOnWriteArrayList<>();
@@ -56,11 +73,7 @@ class OrderService {
   static ContainerCustomizer<Object, Object, ConcurrentMessageListenerContainer<Object, Object>>
       containers() {
     return container -> {
-      container.setRecordInterceptor(
-          (record, consumer) -> {
-            record.headers().add("intercepted", null);
-            return record;
-          });
+      container.setRecordInterceptor(new Interceptor());
       if (container.getListenerId().equals("manual")) {
         container.getContainerProperties().setAckMode(AckMode.MANUAL_IMMEDIATE);
       } else if (container.getListenerId().equals("control")) {
@@ -94,6 +107,17 @@ class OrderService {
   @KafkaListener(id = "control", topics = "control")
   void control(ConsumerRecord<String, Order> record) {
     receive(record);
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // The declared type hides it on purpose.
+  @KafkaListener(id = "future", topics = "future")
+  Object future(ConsumerRecord<String, Order> record) {
+    try {
+      receive(record);
+      return CompletableFuture.completedFuture(null);
+    } catch (IllegalStateException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   private static void receive(ConsumerRecord<String, ?> record) {
