@@ -17,6 +17,18 @@ import org.springframework.core.env.MapPropertySource;
 /** An application's login on servers for development or tests. It may use all sources and kinds. */
 public final class ApplicationLogin {
 
+  /**
+   * Lets the channel {@code kafka} publish to every topic, unless a script has defined it. Run it
+   * after the scripts. A prefix can't be empty, so there is one for each first character.
+   */
+  public static final String ALLOW_TOPICS =
+      """
+      select escapement.define_kafka_channel('kafka',
+        array(select chr(c) || '*' from generate_series(1, 127) c where chr(c) ~ '[A-Za-z0-9._-]'))
+      where exists (select from escapement.kind where name = 'kafka' and topics = '{demo.reminders}')
+        or not exists (select from escapement.kind where name = 'kafka'
+                       union all select from escapement.channel where name = 'kafka')""";
+
   /** The same for all contexts of a JVM, because they share the login. */
   private static final String PASSWORD = UUID.randomUUID().toString();
 
@@ -55,7 +67,7 @@ public final class ApplicationLogin {
   }
 
   /** Points the application's own Kafka clients at the broker, unless the application names one. */
-  public static void offerBroker(ConfigurableEnvironment environment, UpProcess servers) {
+  static void offerBroker(ConfigurableEnvironment environment, UpProcess servers) {
     environment
         .getPropertySources()
         .addLast(
@@ -79,6 +91,11 @@ public final class ApplicationLogin {
       throw new IllegalStateException(
           "the login " + name + " could not be set up: " + e.getMessage(), e);
     }
+    return properties(servers);
+  }
+
+  /** Overrides what the environment has by now of the application's real servers. */
+  public Map<String, Object> properties(UpProcess servers) {
     Map<String, Object> properties = new HashMap<>();
     properties.put("spring.datasource.url", servers.jdbcUrl());
     properties.put("spring.datasource.username", name);
@@ -87,22 +104,34 @@ public final class ApplicationLogin {
     properties.put("escapement.topics.prefix", servers.topicsPrefix());
     // These servers have ingest and a relay, and none of the TLS of the application's own brokers.
     properties.put("escapement.server.enabled", "false");
-    if (!environment.containsProperty("escapement.kafka.security.protocol")) {
+    if (!sharedServer || !environment.containsProperty("escapement.kafka.security.protocol")) {
       properties.put("escapement.kafka.security.protocol", "PLAINTEXT");
     }
     // Otherwise these would go on using the application's real database or login.
     for (String client : List.of("escapement.ledger", "spring.flyway", "spring.liquibase")) {
       if (client.equals("escapement.ledger")
           || environment.containsProperty(client + ".url")
-          || environment.containsProperty(client + ".user")) {
+          || environment.containsProperty(client + ".user")
+          || environment.containsProperty(client + ".password")) {
         properties.put(client + ".url", servers.jdbcUrl());
         properties.put(client + ".user", name);
         properties.put(client + ".password", PASSWORD);
       }
     }
-    if (environment.containsProperty("spring.datasource.hikari.jdbc-url")) {
-      properties.put("spring.datasource.hikari.jdbc-url", servers.jdbcUrl());
+    Map<String, String> ifSet = new HashMap<>();
+    ifSet.put("escapement.ledger.direct-url", servers.jdbcUrl());
+    for (String pool : List.of("hikari", "tomcat", "dbcp2", "oracleucp")) {
+      String prefix = "spring.datasource." + pool;
+      ifSet.put(prefix + (pool.equals("hikari") ? ".jdbc-url" : ".url"), servers.jdbcUrl());
+      ifSet.put(prefix + (pool.equals("oracleucp") ? ".user" : ".username"), name);
+      ifSet.put(prefix + ".password", PASSWORD);
     }
+    if (!sharedServer) {
+      ifSet.put("spring.datasource.hikari.data-source-properties.sslmode", "disable");
+      ifSet.put("spring.datasource.hikari.data-source-properties.ssl", "false");
+    }
+    ifSet.keySet().removeIf(property -> !environment.containsProperty(property));
+    properties.putAll(ifSet);
     return properties;
   }
 

@@ -63,20 +63,29 @@ final class DevServers {
         .addFirst(new MapPropertySource("escapementDev", login.setUp(servers, SUPERUSER, "")));
     ApplicationLogin.offerBroker(environment, servers);
     for (String script : properties.bind(SQL, Bindable.listOf(String.class)).orElseGet(List::of)) {
-      execute(servers, script);
+      execute(servers, SQL + ": " + script, read(script));
     }
+    execute(servers, "the channel kafka", ApplicationLogin.ALLOW_TOPICS);
     LOG.info(
         "Development servers: database %s (user %s), Kafka %s, console %s"
             .formatted(
                 servers.jdbcUrl(), login.name(), servers.bootstrapServers(), servers.console()));
   }
 
-  private static void execute(UpProcess servers, String script) {
+  private static String read(String script) {
+    try {
+      return new ClassPathResource(script).getContentAsString(StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new IllegalStateException(SQL + ": " + script + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static void execute(UpProcess servers, String what, String sql) {
     try (Connection connection = DriverManager.getConnection(servers.jdbcUrl(), SUPERUSER, "");
         Statement statement = connection.createStatement()) {
-      statement.execute(new ClassPathResource(script).getContentAsString(StandardCharsets.UTF_8));
-    } catch (IOException | SQLException e) {
-      throw new IllegalStateException(SQL + ": " + script + ": " + e.getMessage(), e);
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException(what + ": " + e.getMessage(), e);
     }
   }
 

@@ -1,5 +1,8 @@
 package io.escapement.test;
 
+import static io.escapement.test.CachedParts.DISPATCHERS;
+import static io.escapement.test.CachedParts.LISTENERS;
+
 import org.springframework.context.ApplicationContext;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.support.AbstractTestExecutionListener;
@@ -22,19 +25,41 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
     return ORDER;
   }
 
+  /** A test may wait for its listeners in {@code @BeforeAll}. */
+  @Override
+  public void beforeTestClass(TestContext test) {
+    if (isOurs(test) && test.hasApplicationContext()) {
+      LISTENERS.stopAllExcept(test.getApplicationContext());
+      LISTENERS.resume(test.getApplicationContext());
+    }
+  }
+
+  /** The class around a {@code @Nested} one gets its context even if none of its tests has run. */
+  @Override
+  public void prepareTestInstance(TestContext test) {
+    if (isOurs(test)) {
+      DISPATCHERS.register(test.getApplicationContext());
+      LISTENERS.register(test.getApplicationContext());
+    }
+  }
+
   @Override
   public void beforeTestMethod(TestContext test) {
-    if (isOurs(test)) {
+    EscapementTest annotation = ServersCustomizerFactory.annotation(test.getTestClass());
+    if (annotation != null) {
       ApplicationContext context = test.getApplicationContext();
-      Dispatchers.stopAllExcept(context);
+      LISTENERS.stopAllExcept(context);
+      DISPATCHERS.stopAllExcept(context);
       cleaner().beforeTest();
       // First, because a dispatcher declares its limits and schedules when it starts.
-      Dispatchers.resume(context);
+      DISPATCHERS.resume(context);
       cleaner().saveSettings();
+      LISTENERS.resume(context);
+      TestEscapement.INSTANCE.watchFailures(annotation.failOnQuarantine());
       test.setAttribute(BEGUN, true);
-      Dispatchers.awaitReport(context);
+      CachedParts.awaitReport(context);
     } else if (HAS_STARTER && test.hasApplicationContext()) {
-      Dispatchers.resume(test.getApplicationContext());
+      DISPATCHERS.resume(test.getApplicationContext());
     }
   }
 
@@ -42,11 +67,19 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
   public void afterTestMethod(TestContext test) {
     if (test.removeAttribute(BEGUN) != null) {
       try {
-        cleaner().afterTest();
+        TestEscapement.INSTANCE.checkFailures();
       } finally {
-        TestClock.reset();
-        TestEscapement.INSTANCE.resetProvider();
+        cleanUp();
       }
+    }
+  }
+
+  private static void cleanUp() {
+    try {
+      cleaner().afterTest();
+    } finally {
+      TestClock.reset();
+      TestEscapement.INSTANCE.reset();
     }
   }
 
@@ -56,9 +89,9 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
     if (HAS_STARTER && isOurs(test)) {
       if (test.hasApplicationContext()) {
         // Registers the context's dispatchers, in case no test has run.
-        Dispatchers.stopAllExcept(test.getApplicationContext());
+        DISPATCHERS.register(test.getApplicationContext());
       }
-      Dispatchers.stopAll();
+      DISPATCHERS.stopAll();
       if (test.hasApplicationContext()) {
         cleaner().afterTestClass();
       }
@@ -66,7 +99,7 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
   }
 
   private static LedgerCleaner cleaner() {
-    return new LedgerCleaner(Servers.running(), Dispatchers::stopAll);
+    return new LedgerCleaner(Servers.running(), DISPATCHERS::stopAll);
   }
 
   private static boolean isOurs(TestContext test) {

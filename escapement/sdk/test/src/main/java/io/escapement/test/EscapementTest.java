@@ -14,6 +14,9 @@ import org.springframework.core.annotation.AliasFor;
 /**
  * A {@link SpringBootTest} on a real PostgreSQL, a real Kafka and Escapement.
  *
+ * <p>They replace the application's database and brokers, except brokers that the test itself
+ * names.
+ *
  * <p>Each test begins with a ledger without tasks. Inject {@link TestEscapement} to let time pass;
  * the application's {@link java.time.Clock} bean moves with it. All tests of a JVM share the
  * servers, so they run one after the other. See {@code docs/guides/testing.md}.
@@ -34,6 +37,12 @@ public @interface EscapementTest {
 
   /** HTTP channels whose calls go to {@link TestEscapement#provider} instead of their own URL. */
   String[] stubChannels() default {};
+
+  /**
+   * Whether {@link TestEscapement#advance} and the end of each test fail if a task is quarantined.
+   * Those that {@link TestEscapement#failedTasks} has returned are expected.
+   */
+  boolean failOnQuarantine() default false;
 
   /** The same as {@link SpringBootTest#properties}. */
   @AliasFor(annotation = SpringBootTest.class)

@@ -61,6 +61,13 @@ record ServerChoice(Source source, Map<String, String> settings) {
     return settings.getOrDefault(PASSWORD, "");
   }
 
+  /** Whether the broker needs neither TLS nor a login. */
+  boolean isPlaintext() {
+    return settings
+        .getOrDefault("kafka.security.protocol", "PLAINTEXT")
+        .equalsIgnoreCase("PLAINTEXT");
+  }
+
   private static Source parse(String value) {
     return switch (value) {
       case "embedded" -> Source.EMBEDDED;

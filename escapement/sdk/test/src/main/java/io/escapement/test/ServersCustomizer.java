@@ -18,10 +18,17 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.MergedContextConfiguration;
+import org.springframework.util.ClassUtils;
 
 /** Points a test's context at the servers. Tests with equal values share a context. */
 record ServersCustomizer(List<String> scripts, List<String> stubChannels)
     implements ContextCustomizer {
+
+  static final String SOURCE = "escapementTest";
+
+  static final boolean HAS_KAFKA =
+      ClassUtils.isPresent(
+          "org.springframework.kafka.core.KafkaAdmin", ServersCustomizer.class.getClassLoader());
 
   /** Tests should not wait long for expiry, the end of a pause, or a handler that hangs. */
   private static final Map<String, Object> DEFAULTS =
@@ -38,27 +45,49 @@ record ServersCustomizer(List<String> scripts, List<String> stubChannels)
         servers.choice().source() == ServerChoice.Source.GIVEN
             ? servers.up().topicsPrefix() + "_"
             : "";
+    ApplicationLogin login = new ApplicationLogin(environment, prefix);
     Map<String, Object> properties =
         new HashMap<>(
-            new ApplicationLogin(environment, prefix)
-                .setUp(servers.up(), servers.choice().user(), servers.choice().password()));
+            login.setUp(servers.up(), servers.choice().user(), servers.choice().password()));
     sql.forEach(servers::executeOnce);
+    servers.execute(ApplicationLogin.ALLOW_TOPICS);
     for (String channel : stubChannels) {
       properties.put(
           "escapement.channels." + channel + ".url",
           TestEscapement.INSTANCE.provider().messages().toString());
     }
-    environment.getPropertySources().addFirst(new MapPropertySource("escapementTest", properties));
+    environment.getPropertySources().addFirst(new MapPropertySource(SOURCE, properties));
     environment
         .getPropertySources()
         .addLast(new MapPropertySource("escapementTestDefaults", DEFAULTS));
     context.getBeanFactory().registerSingleton("testEscapement", TestEscapement.INSTANCE);
     context.getBeanFactory().registerSingleton("escapementTimeShift", (TimeShift) TestClock::ahead);
     context.addBeanFactoryPostProcessor(ServersCustomizer::replaceClocks);
-    // In a post-processor, because the files of @PropertySource are loaded only then, and must take
-    // precedence.
+    // In a post-processor, because the files of @PropertySource are loaded only then.
     context.addBeanFactoryPostProcessor(
-        beans -> ApplicationLogin.offerBroker(environment, servers.up()));
+        beans -> {
+          properties.putAll(login.properties(servers.up()));
+          environment
+              .getPropertySources()
+              .replace(SOURCE, new MapPropertySource(SOURCE, properties));
+          replaceConnections(
+              beans,
+              new BrokerProperties(
+                  environment, servers.up().bootstrapServers(), servers.choice().isPlaintext()));
+        });
+  }
+
+  /** Overrides the brokers in the properties, and the servers in the application's beans. */
+  static void replaceConnections(ConfigurableListableBeanFactory beans, BrokerProperties brokers) {
+    // The bean of @EmbeddedKafka.
+    brokers.override(beans.containsBean("embeddedKafka"));
+    ConnectionBeans connections = new ConnectionBeans(beans, brokers.environment());
+    connections.override();
+    if (HAS_KAFKA) {
+      KafkaRedirect redirect = new KafkaRedirect(brokers, connections);
+      beans.addBeanPostProcessor(redirect);
+      beans.registerSingleton("escapementTestListeners", new ListenerContainers(beans, redirect));
+    }
   }
 
   /**

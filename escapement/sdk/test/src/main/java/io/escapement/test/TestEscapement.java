@@ -2,6 +2,7 @@ package io.escapement.test;
 
 import io.escapement.embedded.stub.StubProcess;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -11,6 +12,7 @@ public final class TestEscapement {
   static final TestEscapement INSTANCE = new TestEscapement();
 
   private @Nullable StubProcess provider;
+  private volatile FailureWatch failures = new FailureWatch(false);
 
   private TestEscapement() {}
 
@@ -27,8 +29,29 @@ public final class TestEscapement {
    *
    * @throws IllegalArgumentException if the time is negative
    * @throws IllegalStateException in a transaction, or if a task is still due after a minute
+   * @throws AssertionError with {@link EscapementTest#failOnQuarantine}, if a task is quarantined
+   *     that the test has not listed
    */
   public void advance(Duration time) {
+    pass(time);
+    failures.check();
+  }
+
+  /**
+   * Lists this test's tasks that are quarantined, have failed permanently or have expired, oldest
+   * first. {@link EscapementTest#failOnQuarantine} then takes them as expected.
+   */
+  public List<FailedTask> failedTasks() {
+    return failures.list();
+  }
+
+  /** Like {@link #advance} and then {@link #failedTasks}, but a quarantine does not fail it. */
+  public List<FailedTask> failedTasksAfter(Duration time) {
+    pass(time);
+    return failedTasks();
+  }
+
+  private static void pass(Duration time) {
     if (time.isNegative()) {
       throw new IllegalArgumentException("advance: time can't go back, but it is " + time);
     }
@@ -57,7 +80,16 @@ public final class TestEscapement {
     Servers.running().execute(sql);
   }
 
-  synchronized void resetProvider() {
+  void watchFailures(boolean failOnQuarantine) {
+    failures = new FailureWatch(failOnQuarantine);
+  }
+
+  void checkFailures() {
+    failures.check();
+  }
+
+  synchronized void reset() {
+    watchFailures(false);
     if (provider != null) {
       provider.reset();
     }

@@ -42,6 +42,9 @@ class BackOffice {
   @TaskKind(value = "shop.index", key = KeyMode.REPLACE, maxWait = "10h")
   record Index(int version) {}
 
+  @TaskKind(value = "shop.refund", maxAttempts = 1)
+  record Refund() {}
+
   private final List<Run> runs = new CopyOnWriteArrayList<>();
   private final Clock clock;
 
@@ -93,6 +96,11 @@ class BackOffice {
   @OnTask
   void index(Index index, Task task) {
     ran(index, task);
+  }
+
+  @OnTask
+  void refund(Refund refund) {
+    throw new IllegalStateException("the bank is closed");
   }
 
   private void ran(Record payload, Task task) {

@@ -5,21 +5,45 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.JavaProcess;
+import io.escapement.tasks.Publisher;
 import io.escapement.tasks.Tasks;
 import io.escapement.test.shop.Shop.Tick;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.kafka.annotation.KafkaListener;
 
 @Tag("long")
 class DevRestartEndToEndTest {
 
   private static final String BROKERS = "spring.kafka.bootstrap-servers";
+
+  /** No script allows its topic. */
+  static class Outbox {
+    static final String TOPIC = "shop.paid";
+
+    @Autowired Publisher<String, String> publisher;
+    volatile String received;
+
+    @Bean
+    static NewTopic topic() {
+      return new NewTopic(TOPIC, 1, (short) 1);
+    }
+
+    @KafkaListener(topics = TOPIC, groupId = "shop", properties = "auto.offset.reset=earliest")
+    void receive(String value) {
+      received = value;
+    }
+  }
 
   @Test
   void aNewContextKeepsTheServersWhichSurviveCtrlCAndEndWithTheJvm(@TempDir Path data) {
@@ -49,7 +73,11 @@ class DevRestartEndToEndTest {
 
   /** Restarts as Spring's developer tools do: libraries stay loaded. */
   public static void main(String[] arguments) throws Exception {
-    try (ConfigurableApplicationContext first = SpringApplication.run(Shop.class, arguments)) {
+    try (ConfigurableApplicationContext first =
+        SpringApplication.run(new Class<?>[] {Shop.class, Outbox.class}, arguments)) {
+      Outbox outbox = first.getBean(Outbox.class);
+      outbox.publisher.publish(new ProducerRecord<>(Outbox.TOPIC, "paid"));
+      await().atMost(JavaProcess.LIMIT).until(() -> "paid".equals(outbox.received));
       first.getBean(Tasks.class).schedule(new Tick(0), id(1).in(Duration.ofMinutes(30)));
       assertThat(first.getEnvironment().getProperty(BROKERS))
           .isEqualTo(first.getEnvironment().getProperty("escapement.kafka.bootstrap-servers"));

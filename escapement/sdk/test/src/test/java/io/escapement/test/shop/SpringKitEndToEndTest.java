@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.HandlerResult;
@@ -22,17 +23,20 @@ import io.escapement.tasks.TaskStatus.State;
 import io.escapement.tasks.Tasks;
 import io.escapement.test.EscapementExtension;
 import io.escapement.test.EscapementTest;
+import io.escapement.test.FailedTask;
 import io.escapement.test.TestEscapement;
 import io.escapement.test.shop.BackOffice.Credit;
 import io.escapement.test.shop.BackOffice.Debit;
 import io.escapement.test.shop.BackOffice.Index;
 import io.escapement.test.shop.BackOffice.Poll;
 import io.escapement.test.shop.BackOffice.Purge;
+import io.escapement.test.shop.BackOffice.Refund;
 import io.escapement.test.shop.BackOffice.Report;
 import io.escapement.test.shop.BackOffice.Run;
 import io.escapement.test.shop.BackOffice.Sms;
 import io.escapement.test.shop.Shop.Hang;
 import io.escapement.test.shop.Shop.Tick;
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -55,16 +59,19 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.context.annotation.PropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.test.context.TestContextManager;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -138,6 +145,10 @@ class SpringKitEndToEndTest {
       return HandlerResult.done(null);
     }
   }
+
+  /** Spring loads such a file after the test kit's first look at the properties. */
+  @PropertySource("/production.properties")
+  static class Production {}
 
   static class OwnClock {
     @Bean
@@ -501,16 +512,82 @@ class SpringKitEndToEndTest {
   @Nested
   @Order(3)
   @EscapementTest(
-      classes = {Shop.class, BackOffice.class, OwnClock.class},
+      classes = {Shop.class, BackOffice.class, OwnClock.class, Production.class},
       properties = {
         NAME,
         "escapement.ledger.url=jdbc:postgresql:production",
         "shop.poll=1s",
         "escapement.server.enabled=true"
-      })
+      },
+      failOnQuarantine = true)
   class AnotherContext {
 
     @Autowired TestEscapement escapement;
+
+    @Test
+    void noPropertyLeadsToTheRealDatabase(@Autowired Environment environment) {
+      assertThat(
+              List.of(
+                  "spring.flyway.url",
+                  "spring.liquibase.url",
+                  "spring.datasource.hikari.jdbc-url",
+                  "spring.datasource.tomcat.url",
+                  "escapement.ledger.url",
+                  "escapement.ledger.direct-url"))
+          .map(environment::getProperty)
+          .containsOnly(environment.getProperty("spring.datasource.url"));
+    }
+
+    @Test
+    void advanceFailsOnceForAQuarantine(@Autowired Tasks tasks) {
+      tasks.schedule(new Refund(), id(17));
+      assertThatThrownBy(() -> escapement.advance(ZERO))
+          .isInstanceOf(AssertionError.class)
+          .hasMessageContainingAll("shop.refund/17 is quarantined", "the bank is closed");
+      escapement.advance(ZERO);
+
+      escapement.execute(
+          "select escapement.retry(id, attempt) from escapement.task where state = 'QUARANTINED'");
+      assertThatThrownBy(() -> escapement.advance(ZERO)).isInstanceOf(AssertionError.class);
+    }
+
+    @Test
+    void tasksThatTheTestHasListedAreExpected(@Autowired Tasks tasks) {
+      escapement.execute("select escapement.pause('kind', 'shop.tick')");
+      tasks.schedule(new Tick(0), id("expires").expiresAfter(Duration.ofSeconds(1)));
+      escapement.advance(Duration.ofSeconds(1));
+      tasks.schedule(new Refund(), id(17).in(ofHours(1)));
+      tasks.replace(new Refund(), id(17));
+
+      assertThat(escapement.failedTasksAfter(ZERO))
+          .extracting(FailedTask::kind, FailedTask::id, FailedTask::isQuarantined)
+          .containsExactly(tuple("shop.tick", "expires", false), tuple("shop.refund", "17", true));
+      assertThat(escapement.failedTasks().getLast().lastFailure()).contains("the bank is closed");
+      escapement.advance(ZERO);
+    }
+
+    /** Ends itself early, as Spring does after a test. */
+    @Test
+    void theEndOfATestFailsForAQuarantineAndCleansUp(@Autowired Tasks tasks, TestInfo test)
+        throws Exception {
+      TestContextManager spring = new TestContextManager(getClass());
+      Method method = test.getTestMethod().orElseThrow();
+      spring.beforeTestMethod(this, method);
+      tasks.schedule(new Refund(), id(1));
+      await().until(() -> tasks.find(Refund.class, 1).orElseThrow().state() == State.QUARANTINED);
+
+      assertThatThrownBy(() -> spring.afterTestMethod(this, method, null))
+          .hasMessageContaining("shop.refund/1 is quarantined");
+      assertThat(escapement.failedTasks()).isEmpty();
+    }
+
+    /** The script of the first context has defined it. */
+    @Test
+    void aScriptsKafkaChannelKeepsItsTopics() {
+      assertThatThrownBy(
+              () -> escapement.execute("select escapement.publish('/shop', '1', 'other', 'v')"))
+          .hasMessageContaining("may not write other");
+    }
 
     @Test
     void runsAllItsTasksItself(@Autowired Tasks tasks, @Autowired Shop shop) {

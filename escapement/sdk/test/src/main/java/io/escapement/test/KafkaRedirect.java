@@ -1,0 +1,182 @@
+package io.escapement.test;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
+import org.springframework.kafka.config.KafkaStreamsConfiguration;
+import org.springframework.kafka.config.StreamsBuilderFactoryBean;
+import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.KafkaAdmin;
+import org.springframework.kafka.core.KafkaResourceFactory;
+import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+
+/**
+ * Points Spring Kafka's beans at the test's broker before they connect, wherever they have their
+ * settings from. Brokers that the test itself names stay. Load it only if Spring Kafka is present.
+ */
+final class KafkaRedirect implements BeanPostProcessor {
+
+  private static final String BROKERS = "bootstrap.servers";
+  private static final String RESET = "auto.offset.reset";
+  private static final Pattern SECURITY =
+      Pattern.compile("(security|sasl|ssl)\\..*|.*\\.SslBundle");
+
+  private final BrokerProperties properties;
+  private final ConnectionBeans connections;
+
+  /** The addresses in the beans of a {@code @TestConfiguration}. */
+  private final Set<String> ofTestBeans = ConcurrentHashMap.newKeySet();
+
+  KafkaRedirect(BrokerProperties properties, ConnectionBeans connections) {
+    this.properties = properties;
+    this.connections = connections;
+  }
+
+  @Override
+  public Object postProcessBeforeInitialization(Object bean, String name) {
+    redirect(bean, name);
+    return bean;
+  }
+
+  /**
+   * For a container that has not started, with its listener's own settings. A new group starts at
+   * the first record, or it would miss what a test sends while it is still joining.
+   */
+  void prepare(AbstractMessageListenerContainer<?, ?> container) {
+    String name = String.valueOf(container.getListenerId());
+    redirect(container, name);
+    Properties own = container.getContainerProperties().getKafkaConsumerProperties();
+    Map<Object, Object> all = new HashMap<>(settings(field(container, "consumerFactory")));
+    own.stringPropertyNames().forEach(key -> all.put(key, own.getProperty(key)));
+    all.putAll(own);
+    if (properties.isEscapements(all.get(BROKERS)) && !all.containsKey(RESET)) {
+      own.put(RESET, "earliest");
+    }
+  }
+
+  /** Factories are often no beans, but parts of one. */
+  private void redirect(@Nullable Object bean, String name) {
+    switch (bean) {
+      case ConsumerFactory<?, ?> factory ->
+          redirectFactory(factory, name, factory::removeConfig, factory::updateConfigs);
+      case ProducerFactory<?, ?> factory ->
+          redirectFactory(factory, name, factory::removeConfig, factory::updateConfigs);
+      case KafkaAdmin admin ->
+          redirectFactory(
+              admin, name, key -> configs(admin).remove(key), all -> configs(admin).putAll(all));
+      case KafkaStreamsConfiguration streams -> redirectMap(configs(streams), name);
+      case StreamsBuilderFactoryBean streams -> {
+        Properties settings = streams.getStreamsConfiguration();
+        if (settings != null) {
+          redirectMap(settings, name);
+          streams.setStreamsConfiguration(settings);
+        }
+      }
+      case KafkaTemplate<?, ?> template -> {
+        redirect(template.getProducerFactory(), name);
+        redirect(template.getKafkaAdmin(), name);
+      }
+      case AbstractKafkaListenerContainerFactory<?, ?, ?> containers ->
+          redirect(containers.getConsumerFactory(), name);
+      case AbstractMessageListenerContainer<?, ?> container -> {
+        redirect(field(container, "consumerFactory"), name);
+        redirect(container.getKafkaAdmin(), name);
+        redirectMap(container.getContainerProperties().getKafkaConsumerProperties(), name);
+      }
+      case null, default -> {}
+    }
+  }
+
+  private void redirectFactory(
+      Object factory, String name, Consumer<String> remove, Consumer<Map<String, Object>> put) {
+    if (isReal(settings(factory).get(BROKERS), name)
+        && factory instanceof KafkaResourceFactory switchable) {
+      // A supplier has precedence over the setting.
+      String brokers = testBrokers();
+      switchable.setBootstrapServersSupplier(() -> brokers);
+    }
+    change(settings(factory), name, remove, put);
+    Object brokers = settings(factory).get(BROKERS);
+    if (isReal(brokers, name)) {
+      throw new IllegalStateException(
+          "the bean '%s' would connect to the Kafka at %s, and the test can't change that; take its brokers from %s"
+              .formatted(name, brokers, BrokerProperties.BROKERS));
+    }
+  }
+
+  private void redirectMap(Map<Object, Object> settings, String name) {
+    change(settings, name, settings::remove, settings::putAll);
+  }
+
+  private void change(
+      Map<?, ?> settings, String name, Consumer<String> remove, Consumer<Map<String, Object>> put) {
+    Object brokers = settings.get(BROKERS);
+    if (isReal(brokers, name)) {
+      brokers = testBrokers();
+      put.accept(Map.of(BROKERS, brokers));
+    }
+    if (properties.plaintext() && properties.isEscapements(brokers)) {
+      List.copyOf(settings.keySet()).stream()
+          .map(Object::toString)
+          .filter(SECURITY.asMatchPredicate())
+          .forEach(remove);
+    }
+  }
+
+  private boolean isReal(@Nullable Object brokers, String bean) {
+    if (brokers == null || properties.isEscapements(brokers)) {
+      return false;
+    }
+    Set<String> addresses = BrokerProperties.addresses(brokers);
+    if (connections.isOfTheTest(bean)) {
+      ofTestBeans.addAll(addresses);
+    }
+    Set<String> usual = BrokerProperties.addresses(testBrokers());
+    return !addresses.stream()
+        .allMatch(
+            one ->
+                usual.contains(one)
+                    || ofTestBeans.contains(one)
+                    || properties.isNamedByTheTest(one));
+  }
+
+  private String testBrokers() {
+    return String.join(",", BrokerProperties.addresses(connections.brokers()));
+  }
+
+  /** Empty if it does not tell. */
+  private static Map<String, Object> settings(@Nullable Object factory) {
+    try {
+      return switch (factory) {
+        case ConsumerFactory<?, ?> consumers -> consumers.getConfigurationProperties();
+        case ProducerFactory<?, ?> producers -> producers.getConfigurationProperties();
+        case KafkaAdmin admin -> admin.getConfigurationProperties();
+        case null, default -> Map.of();
+      };
+    } catch (UnsupportedOperationException hidden) {
+      return Map.of();
+    }
+  }
+
+  @SuppressWarnings("unchecked") // Its keys are texts.
+  private static Map<Object, Object> configs(Object owner) {
+    return (Map<Object, Object>) Objects.requireNonNull(field(owner, "configs"));
+  }
+
+  /** Spring has no getter or setter for it. */
+  private static @Nullable Object field(Object owner, String name) {
+    return new DirectFieldAccessor(owner).getPropertyValue(name);
+  }
+}
