@@ -1,9 +1,9 @@
 package io.escapement.listener;
 
-import io.escapement.api.EffectHandler;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Snooze;
 import io.escapement.api.Task;
+import io.escapement.dispatcher.execution.UninterceptedHandler;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import org.springframework.kafka.listener.ListenerExecutionFailedException;
 
 /** Runs the task of a failed record: finds its listener, and calls it if it is running. */
 public record RetryHandler(DeclaredKind<FailedRecord> declaredKind, Listeners listeners)
-    implements EffectHandler, TypedHandler {
+    implements UninterceptedHandler, TypedHandler {
 
   private static final Duration WHILE_STOPPED = Duration.ofSeconds(10);
 

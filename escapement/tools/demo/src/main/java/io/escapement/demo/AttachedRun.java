@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 
 /**
  * Runs {@code up} as the child of an application or its tests. It stops when its standard input
- * ends. That happens on every platform, even if the parent is killed.
+ * ends. That happens on every platform, even if the parent is killed. Its embedded broker creates
+ * topics by itself, as Kafka does by default, because applications rely on that.
  */
 final class AttachedRun {
 
@@ -56,7 +57,7 @@ final class AttachedRun {
   }
 
   private void runKept(Config config) throws IOException, InterruptedException {
-    try (EmbeddedStack stack = EmbeddedStack.start(UpCommand.servers(config))) {
+    try (EmbeddedStack stack = EmbeddedStack.start(UpCommand.servers(config).creatingTopics())) {
       UpCommand.logTo(stack.directory().resolve("logs"));
       runParts(
           config.withServers(stack.jdbcUrl(), EmbeddedDatabase.USER, stack.bootstrapServers()),
@@ -68,7 +69,8 @@ final class AttachedRun {
     EmbeddedStack.Config servers =
         new EmbeddedStack.Config(
             Files.createTempDirectory("escapement-test"), UpCommand.DATABASE, 0, 0, true);
-    try (LocalEscapement local = LocalEscapement.start(config, servers, line -> {})) {
+    try (LocalEscapement local =
+        LocalEscapement.start(config, servers.creatingTopics(), line -> {})) {
       serve(local.assembly(), local.parts(), "");
     }
   }

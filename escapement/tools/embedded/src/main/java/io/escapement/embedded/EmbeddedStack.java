@@ -22,9 +22,25 @@ public final class EmbeddedStack implements AutoCloseable {
    * @param postgresPort 0 for any free one
    * @param kafkaPort 0 for any free one
    * @param temporary whether the directory is deleted on close
+   * @param createsTopics whether the broker creates the topics that clients ask for
    */
   public record Config(
-      Path directory, String database, int postgresPort, int kafkaPort, boolean temporary) {}
+      Path directory,
+      String database,
+      int postgresPort,
+      int kafkaPort,
+      boolean temporary,
+      boolean createsTopics) {
+
+    public Config(
+        Path directory, String database, int postgresPort, int kafkaPort, boolean temporary) {
+      this(directory, database, postgresPort, kafkaPort, temporary, false);
+    }
+
+    public Config creatingTopics() {
+      return new Config(directory, database, postgresPort, kafkaPort, temporary, true);
+    }
+  }
 
   /** One class of each server; a distribution may have been built without them. */
   private static final List<String> SERVERS =
@@ -85,7 +101,11 @@ public final class EmbeddedStack implements AutoCloseable {
             EmbeddedStack::runInThread);
     EmbeddedBroker broker = null;
     try {
-      broker = EmbeddedBroker.start(kafka, config.kafkaPort());
+      broker =
+          EmbeddedBroker.start(
+              kafka,
+              config.kafkaPort(),
+              Map.of("auto.create.topics.enable", String.valueOf(config.createsTopics())));
       EmbeddedDatabase database = databaseStart.join();
       database.createDatabase(config.database());
       return new EmbeddedStack(config, directory, database, broker);

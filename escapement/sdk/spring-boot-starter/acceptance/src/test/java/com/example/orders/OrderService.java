@@ -1,5 +1,6 @@
 package com.example.orders;
 
+import io.escapement.api.TaskInterceptor;
 import io.escapement.spring.ListenerRetries;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -62,6 +63,14 @@ class OrderService {
 
   OrderService(JdbcClient jdbc) {
     this.jdbc = jdbc;
+  }
+
+  /** No retry would succeed if it applied to them. */
+  @Bean
+  static TaskInterceptor refusingAllTasks() {
+    return (task, attempt) -> {
+      throw new IllegalStateException("unknown tenant " + task.tenant());
+    };
   }
 
   @Bean

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
@@ -90,11 +89,6 @@ class ExistingKafkaApplicationTest {
     @Autowired Publisher<String, String> publisher;
 
     @Bean
-    static NewTopic topic() {
-      return new NewTopic(TOPIC, 1, (short) 1);
-    }
-
-    @Bean
     static ConcurrentKafkaListenerContainerFactory<String, String> inCode(
         @Value("${invoices.cluster}") String cluster) {
       var containers = new ConcurrentKafkaListenerContainerFactory<String, String>();
@@ -148,6 +142,7 @@ class ExistingKafkaApplicationTest {
       @Autowired Invoices invoices, @Autowired KafkaTemplate<String, String> template) {
     invoices.publisher.publish(new ProducerRecord<>(TOPIC, "published"));
     template.send(TOPIC, "sent").join();
+    template.send("invoices.unread", "sent").join();
 
     awaitAll(invoices, "published");
     awaitAll(invoices, "sent");

@@ -11,7 +11,6 @@ import io.escapement.test.shop.Shop.Tick;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaListener;
 
 @Tag("long")
@@ -27,17 +25,12 @@ class DevRestartEndToEndTest {
 
   private static final String BROKERS = "spring.kafka.bootstrap-servers";
 
-  /** No script allows its topic. */
+  /** No script allows its topic, and no bean creates it. */
   static class Outbox {
     static final String TOPIC = "shop.paid";
 
     @Autowired Publisher<String, String> publisher;
     volatile String received;
-
-    @Bean
-    static NewTopic topic() {
-      return new NewTopic(TOPIC, 1, (short) 1);
-    }
 
     @KafkaListener(topics = TOPIC, groupId = "shop", properties = "auto.offset.reset=earliest")
     void receive(String value) {
