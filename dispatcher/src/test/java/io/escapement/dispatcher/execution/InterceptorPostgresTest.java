@@ -14,7 +14,6 @@ import io.escapement.api.Task;
 import io.escapement.api.TaskInterceptor;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.ContextKey;
-import io.opentelemetry.context.Scope;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +59,7 @@ class InterceptorPostgresTest {
   void oneThatDoesNotProceedFailsOrPostponesOnlyItsTask() {
     f.interceptors.add(
         (task, attempt) -> {
-          var hidden = catchThrowable(attempt::proceed);
+          var unused = catchThrowable(attempt::proceed);
         });
     f.interceptors.add(
         (task, attempt) -> {
@@ -183,9 +182,14 @@ class InterceptorPostgresTest {
             (task, attempt) -> {
               seen.add("before: " + MDC.get("tenant") + " " + Context.current().get(key));
               MDC.put("tenant", task.tenant());
-              try (Scope ignored = Context.current().with(key, task.tenant()).makeCurrent()) {
-                attempt.proceed();
-              }
+              Context.current()
+                  .with(key, task.tenant())
+                  .wrap(
+                      () -> {
+                        attempt.proceed();
+                        return true;
+                      })
+                  .call();
             }));
     f.submit(3, i -> i < 3 ? "acme" : "globex");
     f.serve(

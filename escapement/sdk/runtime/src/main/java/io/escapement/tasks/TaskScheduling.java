@@ -13,7 +13,6 @@ import io.escapement.ledger.dispatch.ClaimedTask;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +82,8 @@ final class TaskScheduling {
     }
     List<PreparedTask> prepared = prepareAll(tasks);
     List<NewRequest> requests = prepared.stream().map(PreparedTask::request).toList();
-    List<byte @Nullable []> same = new ArrayList<>(Collections.nCopies(requests.size(), null));
+    List<byte @Nullable []> same = new ArrayList<>();
+    requests.forEach(request -> same.add(null));
     // The ledger compares bytes, and stores nothing if some differ. If they are the same data, the
     // second round tells it so. A third is needed only if an id was replaced in between.
     while (true) {
