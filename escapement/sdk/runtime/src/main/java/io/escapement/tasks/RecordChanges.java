@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -34,7 +35,7 @@ final class RecordChanges {
         arrived,
         false,
         (one, other) ->
-            offsetOf(one) instanceof ZoneOffset offset && !offset.equals(offsetOf(other))
+            offsetOf(one) != null && !Objects.equals(offsetOf(one), offsetOf(other))
                 ? one + " arrives as " + other
                 : null);
   }
