@@ -3626,8 +3626,9 @@ The caller's transaction keeps its own limit on idle time.
 function escapement.cause(p_detail text)
   returns text
   language sql, immutable, parallel unsafe
-  RETURN regexp_replace("left"(split_part(COALESCE(p_detail, ''::text), chr(10), 1), 200), '\d+'::text, 'N'::text, 'g'::text)
-comment The first line of what an attempt reported, without numbers, so that equal causes look equal.
+  RETURN regexp_replace("left"(regexp_replace(split_part(COALESCE(p_detail, ''::text), chr(10), 1), '(?<=@)[0-9a-f]{5,8}\M(?![.-]\w)'::text, 'N'::text, 'g'::text), 200), '\d+'::text, 'N'::text, 'g'::text)
+comment The first line of what an attempt reported, without numbers and the hash codes of Java objects, so that equal
+causes look equal.
 
 function escapement.channel_timeout_note(p_channel text)
   returns text
@@ -5144,10 +5145,11 @@ function escapement.internal_is_read_elsewhere(p_source text, p_kind text)
   returns boolean
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 0dd736b04771cda1697ee631dab05d2a
+  body 59f9bc7b26d06193514ff347f49e8c16
 grant execute to escapement_app
 grant execute to escapement_operator
-comment Whether a kind's tasks go to an external channel, or another source than p_source has declared it.
+comment Whether a kind's tasks may go to another program than the Java application of p_source: an external
+channel or a worker gets them, or that application has not declared the kind.
 False if the login may not enqueue it.
 
 function escapement.internal_kafka_channels()
@@ -5247,7 +5249,7 @@ function escapement.internal_names_of_ids(p_source text, p_kinds text[], p_ids t
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 292774d8af8866dcd6816fd22950a81a
+  body b100d39616781deaa4ea12fec851556f
 grant execute to escapement_app
 grant execute to escapement_operator
 comment The names of a renamed kind for each of an application's ids, in the order of p_ids. p_kinds has the
@@ -6558,6 +6560,7 @@ function escapement.own_id_entries(p_source text, p_kinds text[], p_after text, 
   returns escapement.list_entry[]
   language plpgsql, stable, parallel unsafe
   set enable_sort=off
+  set jit=off
   set search_path=escapement, pg_temp
   body 204785c77bf434d7176036392589f42d
 comment About p_limit entries after the id p_after, in the order of the list. They have all rows of their last id.

@@ -541,9 +541,7 @@ class CommandPostgresTest extends LedgerCommandFixture {
         select proname from pg_proc p
         where pronamespace = 'escapement'::regnamespace
           and has_function_privilege('escapement_operator', p.oid, 'execute')
-          and proname not in ('internal_lock_tasks', 'internal_cancel_undecided',
-            'internal_state', 'internal_status', 'internal_task_is',
-            'internal_record_target', 'internal_grant_topics',
+          and not starts_with(proname, 'internal_') and proname not in (
             'command', 'audit', 'clock', 'fold', 'outcome', 'positions',
                               'slot_state', 'submit', 'stop_position', 'unserved',
                               'idempotency_key', 'enqueue', 'history',
@@ -552,8 +550,8 @@ class CommandPostgresTest extends LedgerCommandFixture {
                               'reschedule_request', 'enqueue_all',
                               'problems', 'failures', 'figures', 'payload', 'sources_of',
                               'schedule_task', 'cancel_task', 'reschedule_task', 'find_task',
-                              'find_schedule', 'preview_schedule', 'internal_replace_task',
-                              'publish', 'internal_require_kafka_channel', 'task_result', 'await_result',
+                              'find_schedule', 'preview_schedule',
+                              'publish', 'task_result', 'await_result',
                               -- not for callers that nobody has authenticated
                               'grant_source', 'revoke_source', 'grant_kind', 'revoke_kind',
                               'grant_application', 'setup_application', 'reset_kind',

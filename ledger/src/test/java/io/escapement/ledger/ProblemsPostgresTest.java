@@ -44,6 +44,12 @@ class ProblemsPostgresTest {
   }
 
   @Test
+  void aCauseHasNoHashCodes() {
+    assertThat(db.column("select escapement.cause('[Holder@7260c8b2] of anna@facade.example, 17')"))
+        .containsExactly("[Holder@N] of anna@facade.example, N");
+  }
+
+  @Test
   void aPartThatNobodyRuns() {
     worker.report(relay, "relay", ProcessReport.of("WAITING", 0, List.of("no ACL")));
     assertThat(first().detail()).contains("no relay").contains("no ACL");

@@ -27,6 +27,7 @@ final class OrderTally {
 
   private static final String ACCEPTED = "io.escapement.receipt.accepted";
   private static final String DONE = "io.escapement.task.done";
+  private static final String CONTRADICTED = "io.escapement.task.contradicted";
 
   private final List<ShopOrder> orders;
   private final Predicate<ShopOrder> acknowledged;
@@ -186,8 +187,14 @@ final class OrderTally {
     return receipts.getOrDefault(order.id(), List.of());
   }
 
+  /**
+   * An outage can outlast the lease of an accepted call. If its report then arrives before the
+   * retry has ended, "contradicted" is sent, and "done" must still follow.
+   */
   private List<Published> outcomes(ShopOrder order) {
-    return outcomes.getOrDefault(order.id(), List.of());
+    return outcomes.getOrDefault(order.id(), List.of()).stream()
+        .filter(event -> !(order.mail() && event.type().equals(CONTRADICTED)))
+        .toList();
   }
 
   private int sum(ToIntFunction<ShopOrder> count) {

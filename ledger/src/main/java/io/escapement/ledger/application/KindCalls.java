@@ -41,7 +41,7 @@ public final class KindCalls {
     return Sql.list(connection, KindQueue.class, QUEUES, Sql.array("text", kinds));
   }
 
-  /** Whether a kind's payloads go to an external system, or to another application's handler. */
+  /** Whether a kind's payloads may go to a program that does not have the source's records. */
   public static boolean isReadElsewhere(Connection connection, String source, String kind)
       throws SQLException {
     return Sql.list(

@@ -20,8 +20,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Empty statements keep a slow transaction from being idle, so the server's idle timeout of 30
  * seconds only hits a frozen process or a lost host. The connection of an abandoned transaction is
- * closed, because an interrupt does not cancel a statement, and the retry needs the locks.
- * Thread-safe, as the driver's connections are; {@link #runOnce} is for one thread.
+ * closed, because an interrupt does not cancel a statement, and the retry needs the locks. If the
+ * handler still does not return, the connection goes back to its pool without it, or a few such
+ * handlers would empty the pool.
+ *
+ * <p>Thread-safe, as the driver's connections are; {@link #runOnce} is for one thread.
  */
 final class TransactionWatch {
 
@@ -34,6 +37,7 @@ final class TransactionWatch {
     private final long sinceNanos = System.nanoTime();
     private final AtomicBoolean sending = new AtomicBoolean();
     private boolean wasAbandoned;
+    private boolean aborted;
 
     private Watched(Connection connection, Instant began, BooleanSupplier abandoned) {
       this.began = began;
@@ -42,7 +46,10 @@ final class TransactionWatch {
     }
 
     private void check(long nowNanos) {
-      if (wasAbandoned) {
+      if (aborted) {
+        returnToPool();
+      } else if (wasAbandoned) {
+        aborted = true;
         abort();
       } else if (abandoned.getAsBoolean()) {
         // The handler gets until the next turn to react to its interrupt.
@@ -66,11 +73,33 @@ final class TransactionWatch {
 
     private synchronized void abort() {
       try {
-        if (open.remove(this)) {
+        if (open.contains(this)) {
           physical().abort(Thread::startVirtualThread);
         }
       } catch (SQLException | RuntimeException e) {
         LOG.debug("a handler's connection could not be closed", e);
+      }
+    }
+
+    /**
+     * The handler has reacted neither to its interrupt nor to the abort, so it is not using the
+     * connection. If it returns now, {@link #close} makes it wait.
+     */
+    private synchronized void returnToPool() {
+      if (!open.remove(this)) {
+        return;
+      }
+      Throwable where = new IllegalStateException("the handler is here");
+      where.setStackTrace(thread.getStackTrace());
+      LOG.warn(
+          "the handler on {} ignores its interrupt and keeps that thread; its transaction is rolled"
+              + " back. Give the call in which it waits a timeout",
+          thread.getName(),
+          where);
+      try {
+        connection.close();
+      } catch (SQLException | RuntimeException e) {
+        LOG.debug("the pool has found the aborted connection broken", e);
       }
     }
 

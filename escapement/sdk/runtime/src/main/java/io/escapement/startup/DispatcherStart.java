@@ -48,6 +48,18 @@ public final class DispatcherStart {
 
   /** Creates the topics of declared queues, and checks the ledger and Kafka. */
   private record Checks(Config config, DispatchLedger ledger, Collection<String> declaredQueues) {
+    Checks without(Set<String> queues) {
+      if (queues.isEmpty()) {
+        return this;
+      }
+      List<String> served = new ArrayList<>(config.names(Key.DISPATCHER_QUEUES));
+      served.removeAll(queues);
+      return new Checks(
+          config.with(Key.DISPATCHER_QUEUES, String.join(",", served)),
+          ledger,
+          declaredQueues.stream().filter(served::contains).toList());
+    }
+
     void all() {
       if (!declaredQueues.isEmpty()) {
         Topics.createDispatch(config, declaredQueues);
@@ -59,24 +71,20 @@ public final class DispatcherStart {
     /** What must pass before a queue's group is joined; null if it has passed at the start. */
     @Nullable BooleanSupplier pending(String queue, boolean passedAtStart) {
       if (!config.names(Key.DISPATCHER_QUEUES).contains(queue)) {
-        return () -> unlessAway(() -> Topics.createDispatch(config, List.of(queue)));
+        return new OptionalTopic(config, queue);
       }
-      return passedAtStart ? null : () -> unlessAway(this::later);
-    }
-
-    private void later() {
-      if (declaredQueues.isEmpty()) {
-        requireTopics(config);
-      }
-      all();
-      // A warning, like the message about the outage, so that a log has both messages or neither.
-      LOG.warn("Kafka answers again; the dispatcher joins its group");
+      return passedAtStart ? null : this::later;
     }
 
     /** Returns false while no broker answers. */
-    private static boolean unlessAway(Runnable check) {
+    private boolean later() {
       try {
-        check.run();
+        if (declaredQueues.isEmpty()) {
+          requireTopics(config);
+        }
+        all();
+        // A warning, like the message about the outage, so that a log has both messages or neither.
+        LOG.warn("Kafka answers again; the dispatcher joins its group");
         return true;
       } catch (KafkaUnavailableException e) {
         if (Cluster.isOutage(e)) {
@@ -128,6 +136,7 @@ public final class DispatcherStart {
       first.accept(ledger);
       Config fitted = config;
       Collection<String> declaredQueues = List.of();
+      Set<String> formerQueues = new HashSet<>();
       Supplier<Collection<String>> follower = List::of;
       List<RecordCalls.KafkaRoute> routes = publishes ? kafkaRoutes(ledger) : List.of();
       if (!declared.isEmpty() || !routes.isEmpty()) {
@@ -137,10 +146,16 @@ public final class DispatcherStart {
             !allChannels.names().isEmpty()
                 || !handlers.stream().allMatch(TypedHandler.class::isInstance);
         fitted = queues.applyTo(config, others);
+        QueueFollower following = queues.follower(ledger, config);
+        follower = following;
         declaredQueues = queues.all();
-        follower = queues.follower(ledger, config);
+        if (config.isDefault(Key.DISPATCHER_QUEUES) && !following.current().isEmpty()) {
+          // Kafka may refuse the topic of a former queue, which another instance has chosen.
+          formerQueues.addAll(declaredQueues);
+          formerQueues.removeAll(following.current());
+        }
       }
-      Checks checks = new Checks(fitted, ledger, declaredQueues);
+      Checks checks = new Checks(fitted, ledger, declaredQueues).without(formerQueues);
       if (withKafka) {
         checks.all();
       } else {

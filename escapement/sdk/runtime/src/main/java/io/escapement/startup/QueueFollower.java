@@ -39,6 +39,11 @@ final class QueueFollower implements Supplier<Collection<String>> {
     return configured != null ? List.of() : found.stream().map(KindQueue::queue).toList();
   }
 
+  /** The queues to which new tasks went at the last call. */
+  Set<String> current() {
+    return Set.copyOf(lastSeen.values());
+  }
+
   private void logIfMoved(KindQueue now) {
     String before = lastSeen.put(now.kind(), now.queue());
     if (before != null && !before.equals(now.queue())) {

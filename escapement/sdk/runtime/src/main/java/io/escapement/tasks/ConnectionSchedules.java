@@ -36,7 +36,7 @@ final class ConnectionSchedules implements Schedules {
   public ScheduleChange define(String name, Record task, Recurrence recurrence) {
     DeclaredKind<?> kind = application.kind(task.getClass());
     String json = new String(kind.write(task, lender), StandardCharsets.UTF_8);
-    ScheduleDeclaration schedule = recurrence.declaration(application.tenant);
+    ScheduleDeclaration schedule = recurrence.declaration(application.currentTenant());
     return ScheduleChange.valueOf(
         call(
             "define",

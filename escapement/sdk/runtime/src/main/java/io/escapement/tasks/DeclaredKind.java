@@ -64,7 +64,7 @@ public final class DeclaredKind<T extends Record> {
     try {
       KindDeclaration annotated = KindAttributes.read(kind, source, defaultQueue);
       declaration = codec instanceof KindOverride builtIn ? builtIn.override(annotated) : annotated;
-      formerNames = KindAttributes.formerNames(kind);
+      formerNames = KindAttributes.formerNames(kind, schedule != null);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
           "@TaskKind of " + type.getName() + ": " + e.getMessage(), e);

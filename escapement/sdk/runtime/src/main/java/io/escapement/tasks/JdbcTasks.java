@@ -67,6 +67,7 @@ public final class JdbcTasks {
   final String tenant;
   final TimeShift timeShift;
   final DroppedWorkWarning droppedWork = new DroppedWorkWarning();
+  private final TenantResolver tenants;
   private final String source;
   private final String queue;
   private final PayloadCodec codec;
@@ -79,6 +80,7 @@ public final class JdbcTasks {
     this.source = builder.source;
     this.queue = builder.queue;
     this.tenant = builder.tenant;
+    this.tenants = builder.tenants;
     this.timeShift = builder.timeShift;
     this.codec = builder.codec == null ? defaultCodec() : builder.codec;
     this.recurrences = Map.copyOf(builder.recurrences);
@@ -107,6 +109,12 @@ public final class JdbcTasks {
   /** The CloudEvents {@code source} of the application's requests. */
   public String source() {
     return source;
+  }
+
+  /** The tenant of a task or schedule that names none. */
+  String currentTenant() {
+    String current = tenants.currentTenant();
+    return current == null ? tenant : Arguments.text("tenant", current, Limits.TENANT_BYTES);
   }
 
   /** Calls that join the transaction of this connection. They never commit or close it. */
@@ -219,6 +227,7 @@ public final class JdbcTasks {
     private String source;
     private String queue;
     private String tenant = "default";
+    private TenantResolver tenants = () -> null;
     private TimeShift timeShift = () -> Duration.ZERO;
     private @Nullable PayloadCodec codec;
 
@@ -253,6 +262,12 @@ public final class JdbcTasks {
     /** The tenant of tasks that name none; {@code default} by default. */
     public Builder tenant(String tenant) {
       this.tenant = Arguments.text("tenant", tenant, Limits.TENANT_BYTES);
+      return this;
+    }
+
+    /** Asked first for the tenant of tasks that name none. */
+    public Builder tenantResolver(TenantResolver tenants) {
+      this.tenants = tenants;
       return this;
     }
 

@@ -39,7 +39,7 @@ final class KindAttributes {
         kind.publishResult());
   }
 
-  static List<String> formerNames(TaskKind kind) {
+  static List<String> formerNames(TaskKind kind, boolean recurring) {
     List<String> names = Stream.of(kind.formerNames()).map(KindAttributes::checkedName).toList();
     if (names.isEmpty()) {
       return names;
@@ -47,11 +47,14 @@ final class KindAttributes {
     if (names.contains(kind.value()) || Set.copyOf(names).size() < names.size()) {
       throw refusal("formerNames", names, "leave out the present name, and name each only once");
     }
-    if (kind.concurrency() != UNSET || !kind.rate().isEmpty() || kind.key() == KeyMode.REPLACE) {
+    if (recurring
+        || kind.concurrency() != UNSET
+        || !kind.rate().isEmpty()
+        || kind.key() == KeyMode.REPLACE) {
       throw refusal(
           "formerNames",
           names,
-          "concurrency, rate and KeyMode.REPLACE don't hold across two names, so keep the kind's former name");
+          "a schedule, concurrency, rate and KeyMode.REPLACE don't hold across two names, so keep the kind's former name");
     }
     if (kind.key() == KeyMode.ORDERED && kind.keyGroup().isEmpty()) {
       throw refusal(

@@ -7,7 +7,8 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,14 +22,13 @@ import org.slf4j.LoggerFactory;
  */
 final class Payloads<T extends Record> {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);
+  private static final Logger LOG = LoggerFactory.getLogger(Payloads.class);
 
   private final Class<T> type;
   private final Type fullType;
-  private final boolean isRaw;
   private final PayloadCodec codec;
   private final @Nullable JsonMapping jackson;
-  private final AtomicBoolean warnedOfTime = new AtomicBoolean();
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private volatile boolean handledHere;
   private volatile boolean readElsewhere;
 
@@ -36,7 +36,6 @@ final class Payloads<T extends Record> {
   Payloads(Class<T> type, @Nullable Type handledAs, PayloadCodec codec) {
     this.type = type;
     this.fullType = Objects.requireNonNullElse(handledAs, type);
-    this.isRaw = !(fullType instanceof ParameterizedType);
     this.handledHere = handledAs != null;
     this.codec = codec;
     this.jackson = JsonMapping.of(codec);
@@ -76,38 +75,55 @@ final class Payloads<T extends Record> {
     if (readElsewhere && !handledHere) {
       return json;
     }
-    String fault;
-    UnreadablePayloadException cause = null;
+    T back;
     try {
-      T back = read(json);
-      if (back.equals(task)) {
-        return json;
-      }
-      // Programs in other languages can't read a region after a time.
-      if (handledHere && jackson != null) {
-        json = withZones(task, json);
-        back = read(json);
-      }
-      String moved = warnedOfTime.get() ? null : RecordChanges.movedTime(task, back);
-      if (moved != null && isReadAsRecord(isReadElsewhere)) {
-        warnOfTime(moved);
-      }
-      fault = RecordChanges.otherType(task, back, isRaw);
+      back = read(json);
     } catch (UnreadablePayloadException e) {
-      cause = e;
-      fault = e.getMessage() + "; change the record, or tell the JSON mapper how to read it";
+      refuse(
+          e.getMessage() + "; change the record, or tell the JSON mapper how to read it",
+          e,
+          isReadElsewhere);
+      return json;
     }
-    if (fault != null && isReadAsRecord(isReadElsewhere)) {
-      throw new IllegalArgumentException("the task would fail when it is due: " + fault, cause);
+    if (back.equals(task)) {
+      return json;
+    }
+    // Programs in other languages can't read a region after a time.
+    if (handledHere && jackson != null) {
+      json = withZones(task, json);
+      back = read(json);
+    }
+    String moved = RecordChanges.movedTime(task, back);
+    if (moved != null) {
+      warnOnce("time", moved + "; let its JSON keep the offset, or use an Instant or a LocalDate");
+    }
+    String lost = RecordChanges.lostValue(task, back);
+    if (lost != null) {
+      // Not refused: a handler may expect a map, and convert it itself.
+      warnOnce("type", lost);
+    }
+    String retyped =
+        fullType instanceof ParameterizedType ? RecordChanges.otherRecord(task, back) : null;
+    if (retyped != null) {
+      refuse(retyped, null, isReadElsewhere);
     }
     return json;
   }
 
-  private boolean isReadAsRecord(BooleanSupplier isReadElsewhere) {
-    if (!handledHere && !readElsewhere && isReadElsewhere.getAsBoolean()) {
-      readElsewhere = true;
+  private void refuse(String fault, @Nullable Throwable cause, BooleanSupplier isReadElsewhere) {
+    if (handledHere || !isReadElsewhere.getAsBoolean()) {
+      throw new IllegalArgumentException("the task would fail when it is due: " + fault, cause);
     }
-    return handledHere || !readElsewhere;
+    readElsewhere = true;
+    warnOnce("fault", "its tasks fail if their handler uses this record: " + fault);
+  }
+
+  /** What a provider gets is for the application to choose, so it is not warned of. */
+  private void warnOnce(String cause, String message) {
+    TaskKind kind = type.getAnnotation(TaskKind.class);
+    if ((handledHere || kind == null || kind.channel().isEmpty()) && warned.add(cause)) {
+      LOG.warn("{}: {} (logged once for this kind)", type.getName(), message);
+    }
   }
 
   /**
@@ -120,16 +136,6 @@ final class Payloads<T extends Record> {
       return json;
     } catch (IllegalArgumentException | UnreadablePayloadException e) {
       return usual;
-    }
-  }
-
-  private void warnOfTime(String moved) {
-    if (!warnedOfTime.getAndSet(true)) {
-      LOG.warn(
-          "{}: {}; let its JSON keep the offset, or use an Instant or a LocalDate (logged once for"
-              + " this kind)",
-          type.getName(),
-          moved);
     }
   }
 

@@ -1,12 +1,15 @@
 package io.escapement.tasks;
 
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Date;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +38,9 @@ final class RecordChanges {
         arrived,
         false,
         (one, other) ->
-            offsetOf(one) != null && !Objects.equals(offsetOf(one), offsetOf(other))
+            offsetOf(one) != null
+                    && offsetOf(other) != null
+                    && !Objects.equals(offsetOf(one), offsetOf(other))
                 ? one + " arrives as " + other
                 : null);
   }
@@ -48,47 +53,58 @@ final class RecordChanges {
     };
   }
 
-  /**
-   * A value of a generic record that arrives with another type; null if none.
-   *
-   * @param isRaw whether it was read without type arguments. With them, a map is intended
-   */
-  static @Nullable String otherType(Record sent, Record arrived, boolean isRaw) {
-    if (sent.getClass().getTypeParameters().length == 0) {
-      return null;
-    }
-    Check check =
+  /** A value of a generic record that the handler's type arguments turn into another class. */
+  static @Nullable String otherRecord(Record sent, Record arrived) {
+    return first(
+        sent,
+        arrived,
+        false,
         (one, other) ->
-            other.getClass().isInstance(one) || (isRaw ? areAlike(one, other) : isOfJdk(other))
+            other.getClass().isInstance(one) || isOfJdk(other) || areAlike(one, other)
                 ? null
-                : "a %s in %s arrives as a %s; %s"
-                    .formatted(
-                        one.getClass().getName(),
-                        sent.getClass().getName(),
-                        other.getClass().getName(),
-                        isRaw
-                            ? "name the type arguments in the handler's parameter, or with JdbcTasks.Builder.payloadType"
-                            : "a kind has one type, so give this one a record of its own");
-    for (RecordComponent component : sent.getClass().getRecordComponents()) {
-      String change =
-          isGeneric(component)
-              ? first(valueOf(component, sent), valueOf(component, arrived), isRaw, check)
-              : null;
-      if (change != null) {
-        return change;
-      }
-    }
-    return null;
+                : arrivesAs(one, other)
+                    + "; a kind has one type, so give this one a record of its own");
   }
 
-  private static boolean isGeneric(RecordComponent component) {
-    List<String> words = List.of(component.getGenericType().getTypeName().split("[<>,\\[ ]"));
-    return Arrays.stream(component.getDeclaringRecord().getTypeParameters())
-        .anyMatch(variable -> words.contains(variable.getName()));
+  /** A value that JSON does not keep: it has no declared type, or the mapper sees no fields. */
+  static @Nullable String lostValue(Record sent, Record arrived) {
+    return first(
+        sent,
+        arrived,
+        true,
+        (one, other) -> {
+          if (isOfJdk(other) && !other.getClass().isInstance(one) && !areAlike(one, other)) {
+            return arrivesAs(one, other)
+                + "; declare its type instead of Object. For a generic record, name it in the"
+                + " handler's parameter, or with JdbcTasks.Builder.payloadType";
+          }
+          return arrivesEmpty(one, other)
+              ? "a %s arrives without its fields; give it getters, or pass its id"
+                  .formatted(one.getClass().getName())
+              : null;
+        });
+  }
+
+  private static String arrivesAs(Object sent, Object arrived) {
+    return "a %s arrives as a %s"
+        .formatted(sent.getClass().getName(), arrived.getClass().getName());
+  }
+
+  private static boolean arrivesEmpty(Object sent, Object arrived) {
+    if (isOfJdk(sent) || sent instanceof Record || sent.getClass() != arrived.getClass()) {
+      return false;
+    }
+    List<Field> fields =
+        Arrays.stream(sent.getClass().getDeclaredFields())
+            .filter(
+                field -> !Modifier.isStatic(field.getModifiers()) && !field.getType().isPrimitive())
+            .filter(field -> field.trySetAccessible() && valueOf(field, sent) != null)
+            .toList();
+    return !fields.isEmpty() && fields.stream().allMatch(field -> valueOf(field, arrived) == null);
   }
 
   private static boolean areAlike(Object one, Object other) {
-    return Stream.of(List.class, Set.class, Map.class)
+    return Stream.of(List.class, Set.class, Map.class, Date.class)
         .anyMatch(type -> type.isInstance(one) && type.isInstance(other));
   }
 
@@ -136,6 +152,14 @@ final class RecordChanges {
     try {
       return accessor.trySetAccessible() ? accessor.invoke(record) : null;
     } catch (ReflectiveOperationException e) {
+      return null;
+    }
+  }
+
+  private static @Nullable Object valueOf(Field field, Object owner) {
+    try {
+      return field.get(owner);
+    } catch (IllegalAccessException e) {
       return null;
     }
   }

@@ -153,7 +153,7 @@ final class TaskScheduling {
         new NewRequest(
             key,
             new String(json, StandardCharsets.UTF_8),
-            Objects.requireNonNullElse(options.tenant, application.tenant),
+            Objects.requireNonNullElseGet(options.tenant, application::currentTenant),
             options.subject,
             ConnectionTasks.shifted(options.due, shift),
             ConnectionTasks.shifted(options.expires, shift),
@@ -166,14 +166,17 @@ final class TaskScheduling {
     RequestKey key = task.request().key();
     String other = difference(task, known);
     if (other != null) {
+      String fix;
+      if (!known.tenant().equals(task.request().tenant())) {
+        // Replacing would cancel the other tenant's task.
+        fix = "tenants share the ids, so make the tenant part of the id";
+      } else if (whyNothingFollows(TaskStatus.stateOf(known), key) == null) {
+        fix = "use another id";
+      } else {
+        fix = "use another id, or call Tasks.replace";
+      }
       throw new TaskConflictException(
-          "the task %s is known with %s; use another id%s"
-              .formatted(
-                  key.eventId(),
-                  other,
-                  whyNothingFollows(TaskStatus.stateOf(known), key) == null
-                      ? ""
-                      : ", or call Tasks.replace"));
+          "the task %s is known with %s; %s".formatted(key.eventId(), other, fix));
     }
   }
 

@@ -115,6 +115,29 @@ class DeploymentKafkaTest {
   }
 
   @Test
+  void aQueueWhoseTopicKafkaRefusesIsServedWithoutItAlsoAfterARestart() {
+    @TaskKind("invoice.print")
+    record Print(int id) {}
+    List<TaskHandler> handlers = List.of(shop.handler(Print.class, (task, on) -> ran.add(task)));
+    DispatcherStarter.start(config, handlers, List.of()).close();
+    Config refused = config.with(Key.TOPICS_REPLICATION, "3");
+    JdbcTasks moving = JdbcTasks.builder("shop").queue("refused").build();
+    try (Dispatcher running = DispatcherStarter.start(refused, handlers, List.of())) {
+      moving.kind(Print.class).declare(connection);
+      schedule(new Print(1));
+      await().until(() -> ran.contains(new Print(1)));
+      awaitLog("the tasks of the queue refused are run without Kafka");
+      assertThat(running.stats().troubles()).doesNotContainKey("escapement-hints-refused");
+    }
+    shop.on(connection).replace(new Print(2), id(1));
+    decide();
+    try (Dispatcher restarted = DispatcherStarter.start(refused, handlers, List.of())) {
+      await().until(() -> ran.contains(new Print(2)));
+      assertThat(restarted.report().queues()).containsExactly("refused", "shop");
+    }
+  }
+
+  @Test
   void aRenamedKindRunsTheTasksOfItsFormerNamesInTheirQueuesWithItsSettings() {
     @TaskKind(value = "reminder.send", queue = "reminders")
     record Before(int id) {}
@@ -149,16 +172,13 @@ class DeploymentKafkaTest {
     record Before() {}
     @TaskKind(value = "month.end", formerNames = "month.close")
     record After() {}
-    Recurrence monthly = Recurrence.cron("@monthly");
     JdbcTasks both =
-        JdbcTasks.builder("shop")
-            .recurring(Before.class, monthly)
-            .recurring(After.class, monthly)
-            .build();
+        JdbcTasks.builder("shop").recurring(Before.class, Recurrence.cron("@monthly")).build();
+    String active = "select name from escapement.schedules where state = 'ACTIVE'";
     both.kind(Before.class).declare(connection);
+    assertThat(db.column(active)).containsExactly("month.close");
     both.kind(After.class).declare(connection);
-    assertThat(db.column("select name from escapement.schedules where state = 'ACTIVE'"))
-        .containsExactly("month.end");
+    assertThat(db.column(active)).isEmpty();
 
     assertThatThrownBy(
             () ->
@@ -173,6 +193,10 @@ class DeploymentKafkaTest {
 
   private void schedule(Record task) {
     shop.on(connection).schedule(task, id(1));
+    decide();
+  }
+
+  private static void decide() {
     await()
         .until(
             () -> {

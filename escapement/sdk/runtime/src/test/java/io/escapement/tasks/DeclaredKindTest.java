@@ -192,6 +192,9 @@ class DeclaredKindTest {
     for (var type : List.of(Alone.class, Slow.class, Replacing.class)) {
       assertRefused(() -> SHOP.kind(type), "keep the kind's former name");
     }
+    JdbcTasks daily =
+        JdbcTasks.builder("shop").recurring(InItsGroup.class, Recurrence.cron("@daily")).build();
+    assertRefused(() -> daily.kind(InItsGroup.class), "keep the kind's former name");
     assertRefused(() -> SHOP.kind(Ordered.class), "add keyGroup = \"b\"");
     assertThat(SHOP.kind(InItsGroup.class).formerNames()).containsExactly("b");
   }

@@ -135,6 +135,18 @@ class FormerNamesPostgresTest {
     assertThat(tasks.find(After.class, 1).orElseThrow().task()).isEqualTo(new After("now"));
   }
 
+  @Test
+  void soDoThoseOfAnotherApplicationThatOnlySchedulesThem() throws SQLException {
+    report("{reminder.send}");
+    try (Connection other = db.connection()) {
+      other.setAutoCommit(false);
+      Tasks web = JdbcTasks.builder("web").build().on(other);
+      web.schedule(new After("pay"), id(1));
+      assertThat(web.schedule(new Before("pay"), id(1)).isNew()).isFalse();
+      other.rollback();
+    }
+  }
+
   /** Adds a dispatcher that declares some kinds, and stays alive however slow the test is. */
   private static void report(String kinds) {
     db.execute(

@@ -4,15 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +26,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /** A record arrives as it was scheduled, or is refused at once. */
@@ -53,7 +59,7 @@ class PayloadsTest {
 
   record Envelope<T>(T body, Map<String, Object> notes) {
     Envelope(T body) {
-      this(body, Map.of("size", 1L));
+      this(body, Map.of("size", 1));
     }
   }
 
@@ -67,6 +73,25 @@ class PayloadsTest {
   record Signed(ZonedDateTime at, byte[] signature) {}
 
   record Patterned(@JsonFormat(pattern = "yyyy-MM-dd HH:mm XXX") ZonedDateTime at) {}
+
+  record InUtc(
+      @JsonFormat(
+              shape = JsonFormat.Shape.STRING,
+              pattern = "yyyy-MM-dd HH:mm XXX",
+              timezone = "UTC")
+          OffsetDateTime at) {}
+
+  static final class Entity {
+    String label;
+
+    Entity() {}
+
+    private Entity(String label) {
+      this.label = label;
+    }
+  }
+
+  record Send(Entity invoice) {}
 
   record Cached(long id, @JsonIgnore String text, Object loose) {}
 
@@ -117,15 +142,17 @@ class PayloadsTest {
 
   @ParameterizedTest
   @MethodSource("codecs")
-  void withoutItsTypeItIsRefusedIfACastWouldFail(PayloadCodec codec) {
+  void withoutItsTypeTheLogWarnsIfACastWouldFail(PayloadCodec codec) {
     for (Object body :
         List.of(new Card("4242"), List.of(new Card("4242")), Set.of("a"), 1L, UUID.randomUUID())) {
-      assertThatIllegalArgumentException()
-          .isThrownBy(() -> arrived(new Envelope<>(body), Envelope.class, codec))
-          .withMessageContainingAll("arrives as", "payloadType");
+      assertThat(warnings(new Envelope<>(body), codec))
+          .singleElement()
+          .asString()
+          .contains("arrives as", "payloadType");
     }
     for (Object body : List.of("text", List.of("a"), Map.of("a", true))) {
       assertThat(arrived(new Envelope<>(body), Envelope.class, codec).body()).isEqualTo(body);
+      assertThat(warnings(new Envelope<>(body), codec)).isEmpty();
     }
   }
 
@@ -168,11 +195,47 @@ class PayloadsTest {
   }
 
   @Test
-  void aTimeThatStillMovesIsNamed() {
-    Close utc = new Close(FEBRUARY, List.of(OffsetDateTime.parse("2027-01-31T23:30Z")));
-    assertThat(RecordChanges.movedTime(new Close(FEBRUARY), utc))
-        .isEqualTo("2027-02-01T00:30+01:00 arrives as 2027-01-31T23:30Z");
-    assertThat(RecordChanges.movedTime(utc, utc)).isNull();
+  void theLogWarnsOfValuesThatJsonDoesNotKeep() {
+    Record loose = new Cached(1, null, Map.of("amount", new BigDecimal("1234567890123456.10")));
+    assertThat(warnings(loose, new Jackson3Codec()).toString())
+        .contains("a java.math.BigDecimal arrives as a java.lang.Double");
+    assertThat(warnings(new Send(new Entity("march")), new Jackson3Codec()).toString())
+        .contains("Entity arrives without its fields");
+    assertThat(warnings(new Cached(1, "ignored", List.of("a")), new Jackson3Codec())).isEmpty();
+  }
+
+  @Test
+  void theLogWarnsOfATimeThatAFormatMoves() {
+    assertThat(warnings(new InUtc(FEBRUARY.toOffsetDateTime()), new Jackson2Codec()))
+        .singleElement()
+        .asString()
+        .contains("2027-02-01T00:30+01:00 arrives as 2027-01-31T23:30Z");
+    assertThat(warnings(new Close(FEBRUARY), new Jackson2Codec())).isEmpty();
+  }
+
+  /** What this thread logs when it writes a record twice for its own handler. */
+  private static List<String> warnings(Record task, PayloadCodec codec) {
+    Thread own = Thread.currentThread();
+    List<String> lines = new ArrayList<>();
+    AppenderBase<ILoggingEvent> log =
+        new AppenderBase<>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (Thread.currentThread().equals(own)) {
+              lines.add(event.getFormattedMessage());
+            }
+          }
+        };
+    log.start();
+    Logger logger = (Logger) LoggerFactory.getLogger(Payloads.class);
+    logger.addAppender(log);
+    try {
+      Payloads<?> payloads = new Payloads<>(task.getClass(), task.getClass(), codec);
+      assertThat(payloads.write(task, () -> false)).isEqualTo(payloads.write(task, () -> false));
+    } finally {
+      logger.detachAppender(log);
+    }
+    return lines;
   }
 
   @SuppressWarnings("unchecked")

@@ -24,13 +24,19 @@ class WriteOnlyPayloadPostgresTest {
   @TaskKind("pay.there")
   record There(Payment payment) {}
 
+  @TaskKind("work")
+  record OfOperator(Payment payment) {}
+
+  @TaskKind("pay.python")
+  record OfWorker(Payment payment) {}
+
   @TaskKind(value = "pay.posted", channel = "bank")
   record Posted(Payment payment) {}
 
   @RegisterExtension final TestLedger db = TestLedger.reused();
 
   @Test
-  void theyAreRefusedUnlessAProviderOrAnotherApplicationGetsThem() throws SQLException {
+  void theyAreRefusedUnlessAnotherProgramMayGetThem() throws SQLException {
     db.operator().defineChannel(TestOperator.opaque("bank", Duration.ofSeconds(5)), "test");
     JdbcTasks shop = JdbcTasks.builder("shop").build();
     Card card = new Card("4242");
@@ -38,6 +44,11 @@ class WriteOnlyPayloadPostgresTest {
       shop.kind(Here.class).declare(connection);
       shop.kind(Posted.class).declare(connection);
       JdbcTasks.builder("ledger").build().kind(There.class).declare(connection);
+      shop.kind(OfWorker.class).declare(connection);
+      db.execute(
+          """
+          select escapement.report_process(gen_random_uuid(), 'dispatcher', 'host', 1, 'worker',
+            'RUNNING', 0, '{shop}', '{pay.python}', '{}', '{}', '{}', '{}', '{}')""");
       Tasks tasks = shop.on(connection);
 
       assertThatIllegalArgumentException().isThrownBy(() -> tasks.schedule(new Here(card)));
@@ -48,8 +59,10 @@ class WriteOnlyPayloadPostgresTest {
                       .define("a", new Here(card), Recurrence.cron("@daily")));
       tasks.schedule(new There(card));
       tasks.schedule(new Posted(card));
+      tasks.schedule(new OfOperator(card));
+      tasks.schedule(new OfWorker(card));
     }
     assertThat(db.column("select kind from escapement.enqueued order by id"))
-        .containsExactly("pay.there", "pay.posted");
+        .containsExactly("pay.there", "pay.posted", "work", "pay.python");
   }
 }

@@ -6,8 +6,11 @@ import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TaskException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -16,7 +19,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** Runs calls in the caller's Spring transaction. Without one, each call commits by itself. */
 final class JoinedCalls {
 
+  private static final Logger LOG = LoggerFactory.getLogger(JoinedCalls.class);
+
   private final ApplicationTasks application;
+  private final AtomicBoolean warnedOfWaiting = new AtomicBoolean();
 
   JoinedCalls(ApplicationTasks application) {
     this.application = application;
@@ -64,6 +70,13 @@ final class JoinedCalls {
    * enough waiting requests would leave the handlers none.
    */
   ConnectionLender lenderForWaiting() {
+    if (TransactionSynchronizationManager.isActualTransactionActive()
+        && !warnedOfWaiting.getAndSet(true)) {
+      LOG.warn(
+          "awaitResult is called in the transaction {}, which keeps its connection, so that many"
+              + " such calls leave the handlers none; call it outside of @Transactional (logged once)",
+          TransactionSynchronizationManager.getCurrentTransactionName());
+    }
     return new Lender(application.database(), true);
   }
 

@@ -7,17 +7,20 @@ import io.escapement.tasks.Jackson2Codec;
 import io.escapement.tasks.Jackson3Codec;
 import io.escapement.tasks.JdbcTasks;
 import io.escapement.tasks.PayloadCodec;
+import io.escapement.tasks.TenantResolver;
 import io.escapement.tasks.TimeShift;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Reads the properties {@code escapement.tasks.*}, and finds the application's JSON mapper. */
@@ -49,9 +52,14 @@ final class TaskSettings {
     return builder;
   }
 
-  /** Also knows as which types some methods read their records. */
+  /** For the application's own calls. It knows as which types some methods read their records. */
   static JdbcTasks.Builder builder(ApplicationContext context, List<BeanMethod> methods) {
     JdbcTasks.Builder builder = builder(context);
+    // Looked up late, because the resolver may need a bean that injects Tasks.
+    Supplier<TenantResolver> tenants =
+        SingletonSupplier.of(
+            () -> context.getBeanProvider(TenantResolver.class).getIfAvailable(() -> () -> null));
+    builder.tenantResolver(() -> tenants.get().currentTenant());
     for (BeanMethod method : methods) {
       ResolvableType first = method.parameter(0);
       ResolvableType payload = first.toClass() == List.class ? first.getGeneric(0) : first;

@@ -16,9 +16,11 @@ begin
   for_new := coalesce((
     select n.kind from unnest(c_kinds) with ordinality n(kind, ord)
     where (select not k.retired from kind k where k.name = n.kind) and exists (
-      select from process p join processes v using (id)
-      where v.state <> 'SILENT' and p.schedules ? (p_source || '|' || n.kind)
-        and not p.schedules ? (p_source || '|' || p_kinds[1]))
+      -- "schedules" has each kind that a dispatcher declares, also those of channels.
+      select from process p join processes v using (id),
+        lateral (select source from kind_declaration where kind = n.kind offset 0) d
+      where v.state <> 'SILENT' and p.schedules ? (d.source || '|' || n.kind)
+        and not p.schedules ? (d.source || '|' || p_kinds[1]))
     order by n.ord desc limit 1), p_kinds[1]);
   foreach v_id in array p_ids loop
     known := array(

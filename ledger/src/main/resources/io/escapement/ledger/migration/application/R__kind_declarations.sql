@@ -213,12 +213,14 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
 $$;
 grant execute on function escapement.internal_kind_queues to escapement_app, escapement_dispatcher;
 
--- Whether a kind's tasks go to an external channel, or another source than p_source has declared it.
+-- Whether a kind's tasks may go to another program than the Java application of p_source: an external
+-- channel or a worker gets them, or that application has not declared the kind.
 -- False if the login may not enqueue it.
 create or replace function escapement.internal_is_read_elsewhere(p_source text, p_kind text) returns boolean
 language sql stable security definer set search_path = escapement, pg_temp as $$
   select may_use_kind('enqueue', p_kind) and (
-    exists (select from kind where name = p_kind and not channels && local_channels())
-    or exists (select from kind_declaration where kind = p_kind and source <> p_source));
+    exists (select from kind k left join kind_declaration d on d.kind = k.name
+            where k.name = p_kind and (not k.channels && local_channels() or d.source is distinct from p_source))
+    or exists (select from process where version = 'worker' and p_kind = any(kinds)));
 $$;
 grant execute on function escapement.internal_is_read_elsewhere to escapement_app, escapement_operator;

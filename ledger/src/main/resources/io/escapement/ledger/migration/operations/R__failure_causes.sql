@@ -1,7 +1,9 @@
--- The first line of what an attempt reported, without numbers, so that equal causes look equal.
+-- The first line of what an attempt reported, without numbers and the hash codes of Java objects, so that equal
+-- causes look equal.
 create or replace function escapement.cause(p_detail text) returns text
 language sql immutable
-return regexp_replace(left(split_part(coalesce(p_detail, ''), chr(10), 1), 200), '\d+', 'N', 'g');
+return regexp_replace(left(regexp_replace(split_part(coalesce(p_detail, ''), chr(10), 1),
+  '(?<=@)[0-9a-f]{5,8}\M(?![.-]\w)', 'N', 'g'), 200), '\d+', 'N', 'g');
 
 -- A short name for all failures of a kind and channel with one outcome and cause.
 create or replace function escapement.failure_id(p_kind text, p_channel text, p_outcome text,

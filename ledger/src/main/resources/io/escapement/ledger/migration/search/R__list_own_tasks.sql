@@ -27,7 +27,7 @@ end $$;
 -- About p_limit entries after the id p_after, in the order of the list. They have all rows of their last id.
 create or replace function escapement.own_id_entries(p_source text, p_kinds text[], p_after text,
   p_undecided_only boolean, p_limit int) returns escapement.list_entry[]
-language plpgsql stable set search_path = escapement, pg_temp set enable_sort = off as $$
+language plpgsql stable set search_path = escapement, pg_temp set enable_sort = off set jit = off as $$
 declare
   c_first_kind constant text := split_part(p_after, '/', 1);
   v_entries list_entry[] := '{}';

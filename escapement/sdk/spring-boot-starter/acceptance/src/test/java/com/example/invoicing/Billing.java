@@ -1,5 +1,8 @@
 package com.example.invoicing;
 
+import java.util.concurrent.Semaphore;
+import io.escapement.tasks.Tasks;
+import io.escapement.tasks.TaskOptions;
 import io.escapement.api.SendResult;
 import io.escapement.spring.ChannelContract;
 import io.escapement.spring.OnSend;
@@ -20,6 +23,12 @@ class Billing {
 
   @TaskKind("invoicing.bill-many")
   record BillMany(long customer) {}
+
+  @TaskKind("invoicing.close")
+  record CloseMonth(long customer) {}
+
+  @TaskKind(value = "invoicing.rates", lease = "3s")
+  record FetchRates() {}
 
   @TaskKind("invoicing.quote")
   record Quote(long customer) {}
@@ -45,15 +54,24 @@ class Billing {
   /** What the handlers without writes have seen, by customer. */
   final Map<Long, Object> seen = new ConcurrentHashMap<>();
 
-  private final Accounting accounting;
+  final Semaphore ratesArrive = new Semaphore(0);
 
-  Billing(Accounting accounting) {
+  private final Accounting accounting;
+  private final Tasks tasks;
+
+  Billing(Accounting accounting, Tasks tasks) {
+    this.tasks = tasks;
     this.accounting = accounting;
   }
 
   @OnTask
   void bill(Bill task) {
     accounting.bill(task.customer());
+  }
+
+  @OnTask
+  void close(CloseMonth task) {
+    tasks.schedule(new Charge(task.customer()), TaskOptions.id(task.customer()));
   }
 
   @OnTask(acrossTenants = true)
@@ -80,6 +98,12 @@ class Billing {
   @OnTask
   void open(Envelope<Card> task) {
     seen.put(task.customer(), task.body().validFrom());
+  }
+
+  @OnTask
+  void fetch(FetchRates task) {
+    // Like the read of a socket without a timeout, it ignores the interrupt.
+    ratesArrive.acquireUninterruptibly();
   }
 
   @OnTask

@@ -1,5 +1,21 @@
 package com.example.invoicing;
 
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.HikariPoolMXBean;
+import com.example.invoicing.Billing.FetchRates;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import java.time.Duration;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import com.example.invoicing.Billing.CloseMonth;
+import io.escapement.tasks.TaskException;
+import javax.sql.DataSource;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import static com.example.Servers.admin;
 import static com.example.Servers.await;
 import static com.example.Servers.awaitState;
@@ -80,7 +96,21 @@ class InvoicingTest {
   }
 
   @Test
-  void soDoesAScopeWithoutATransaction() throws Exception {
+  @ExtendWith(OutputCaptureExtension.class)
+  void awaitingAResultInATransactionIsWarnedOf(CapturedOutput log) {
+    long customer = newId();
+    tasks.schedule(new Quote(customer), id(customer));
+    TransactionTemplate named = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+    named.setName("Quotes.await");
+    named.executeWithoutResult(
+        status ->
+            assertThatNoException()
+                .isThrownBy(() -> tasks.awaitResult(Quote.class, customer, Long.class, Duration.ofMinutes(2))));
+    assertThat(log).contains("awaitResult is called in the transaction Quotes.await");
+  }
+
+  @Test
+  void aScopeWithoutATransactionSchedulesOnTheConnectionThatItHolds() throws Exception {
     TransactionTemplate supports =
         new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
     supports.setPropagationBehavior(TransactionDefinition.PROPAGATION_SUPPORTS);
@@ -95,6 +125,62 @@ class InvoicingTest {
                   });
               return awaitState(tasks, Quote.class, customer, DONE);
             });
+  }
+
+  @Test
+  void aHandlerThatHangsBeyondItsAttemptGivesItsConnectionBack() {
+    HikariPoolMXBean pool = context.getBean(HikariDataSource.class).getHikariPoolMXBean();
+    long id = newId();
+    tasks.schedule(new FetchRates(), id(id));
+    try {
+      await().until(billing.ratesArrive::hasQueuedThreads);
+      tasks.cancel(FetchRates.class, id);
+      await().until(() -> pool.getActiveConnections() == 0);
+      assertThat(billing.ratesArrive.hasQueuedThreads()).isTrue();
+    } finally {
+      billing.ratesArrive.release(10);
+    }
+  }
+
+  /** Each tenant has a database of its own, without a ledger. */
+  public static class TenantDatabases
+      extends AbstractDataSourceBasedMultiTenantConnectionProviderImpl<String> {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    protected DataSource selectAnyDataSource() {
+      return Servers.unpooled(Servers.url().replaceFirst("/\\w+($|\\?)", "/postgres$1"));
+    }
+
+    @Override
+    protected DataSource selectDataSource(String tenant) {
+      return selectAnyDataSource();
+    }
+  }
+
+  @Test
+  void theConnectionOfATenantsDatabaseIsNotUsedForTasks() {
+    long customer = newId();
+    try (ConfigurableApplicationContext other =
+        Servers.application(Invoicing.class)
+            .run(
+                "--spring.config.name=invoicing",
+                "--spring.main.web-application-type=none",
+                "--escapement.dispatcher.enabled=false",
+                "--spring.jpa.properties.hibernate.multi_tenant_connection_provider="
+                    + TenantDatabases.class.getName())) {
+      // As open-in-view does.
+      EntityManagerFactory factory = other.getBean(EntityManagerFactory.class);
+      try (EntityManager manager = factory.createEntityManager()) {
+        TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(manager));
+        assertThat(manager.createNativeQuery("select current_database()").getSingleResult())
+            .isEqualTo("postgres");
+        other.getBean(Tasks.class).schedule(new Quote(customer), id(customer));
+      } finally {
+        TransactionSynchronizationManager.unbindResource(factory);
+      }
+    }
+    awaitState(tasks, Quote.class, customer, DONE);
   }
 
   /** Runs more callers than the pool has connections, each for a customer of its own. */
@@ -160,11 +246,25 @@ class InvoicingTest {
   }
 
   @Test
-  void aCallToAProviderHasTheTenantAndTheSecurityContext() {
+  void aCallThatAHandlerSchedulesHasItsTenantAndASecurityContext() {
     long customer = newId();
-    tasks.schedule(new Charge(customer), id(customer).tenant("acme"));
-    awaitState(tasks, Charge.class, customer, DONE);
-    assertThat(billing.seen).containsEntry(customer, "acme");
+    tasks.schedule(new CloseMonth(customer), id(customer).tenant("acme"));
+    await().until(() -> billing.seen.get(customer), "acme"::equals);
+    assertThatThrownBy(() -> tasks.schedule(new Charge(customer), id(customer).tenant("globex")))
+        .hasMessageEndingWith("make the tenant part of the id");
+  }
+
+  @Test
+  void aTransactionWhoseTenantCannotBeSetLeavesItsThreadUsable() {
+    TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
+    Tenants.TENANT.set("\0");
+    try {
+      assertThatThrownBy(() -> transaction.execute(status -> tasks.find(Quote.class, 0)))
+          .isInstanceOf(TaskException.class);
+    } finally {
+      Tenants.TENANT.remove();
+    }
+    assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
   }
 
   @Test

@@ -12,8 +12,14 @@ import org.springframework.transaction.TransactionExecutionListener;
 record RowSecurity(JdbcClient jdbc) implements TransactionExecutionListener {
   @Override
   public void afterBegin(TransactionExecution transaction, Throwable failure) {
-    if (failure == null) {
+    if (failure != null) {
+      return;
+    }
+    try {
       jdbc.sql("select set_config('app.tenant', ?, true)").param(TENANT.get()).query().singleRow();
+    } catch (RuntimeException e) {
+      // After an exception, Spring would leave the transaction bound to the thread.
+      transaction.setRollbackOnly();
     }
   }
 }

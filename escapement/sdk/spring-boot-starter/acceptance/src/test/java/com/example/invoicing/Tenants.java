@@ -1,5 +1,6 @@
 package com.example.invoicing;
 
+import io.escapement.tasks.TenantResolver;
 import io.escapement.api.Task;
 import io.escapement.api.TaskInterceptor;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
@@ -23,7 +24,12 @@ public class Tenants implements CurrentTenantIdentifierResolver<String> {
 
   @Component
   @Order(1)
-  static class TenantInterceptor implements TaskInterceptor {
+  static class TenantInterceptor implements TaskInterceptor, TenantResolver {
+    @Override
+    public String currentTenant() {
+      return TENANT.get();
+    }
+
     @Override
     public void intercept(Task task, Attempt attempt) throws Exception {
       TENANT.set(task.tenant());
