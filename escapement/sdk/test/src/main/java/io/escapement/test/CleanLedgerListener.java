@@ -50,6 +50,15 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
       ApplicationContext context = test.getApplicationContext();
       LISTENERS.stopAllExcept(context);
       DISPATCHERS.stopAllExcept(context);
+      if (ServersCustomizer.HAS_KAFKA) {
+        TestEscapement.INSTANCE.watchListeners(
+            context.getBean(ListenerContainers.class)::awaitBacklog);
+      }
+      if (annotation.failOnQuarantine()) {
+        // A new group reads the records of earlier tests, whose retries must not fail this one.
+        LISTENERS.resume(context);
+        TestEscapement.INSTANCE.awaitListeners();
+      }
       cleaner().beforeTest();
       // First, because a dispatcher declares its limits and schedules when it starts.
       DISPATCHERS.resume(context);
@@ -67,6 +76,8 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
   public void afterTestMethod(TestContext test) {
     if (test.removeAttribute(BEGUN) != null) {
       try {
+        // Otherwise their tasks would arrive in the next test.
+        TestEscapement.INSTANCE.awaitListeners();
         TestEscapement.INSTANCE.checkFailures();
       } finally {
         cleanUp();

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.producer.Producer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -16,11 +17,15 @@ import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaStreamsConfiguration;
 import org.springframework.kafka.config.StreamsBuilderFactoryBean;
 import org.springframework.kafka.core.ConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaConsumerFactory;
+import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.kafka.core.KafkaResourceFactory;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.core.RoutingKafkaTemplate;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.requestreply.ReplyingKafkaTemplate;
 
 /**
  * Points Spring Kafka's beans at the test's broker before they connect, wherever they have their
@@ -38,6 +43,9 @@ final class KafkaRedirect implements BeanPostProcessor {
 
   /** The addresses in the beans of a {@code @TestConfiguration}. */
   private final Set<String> ofTestBeans = ConcurrentHashMap.newKeySet();
+
+  private final ConsumerPositions positions = new ConsumerPositions();
+  private final Set<DefaultKafkaProducerFactory<?, ?>> producers = ConcurrentHashMap.newKeySet();
 
   KafkaRedirect(BrokerProperties properties, ConnectionBeans connections) {
     this.properties = properties;
@@ -58,11 +66,52 @@ final class KafkaRedirect implements BeanPostProcessor {
     String name = String.valueOf(container.getListenerId());
     redirect(container, name);
     Properties own = container.getContainerProperties().getKafkaConsumerProperties();
+    Map<Object, Object> all = consumerSettings(container);
+    if (properties.isEscapements(all.get(BROKERS)) && !all.containsKey(RESET)) {
+      own.put(RESET, "earliest");
+    }
+  }
+
+  ConsumerPositions positions() {
+    return positions;
+  }
+
+  /** The settings with which a container reaches Escapement's broker; empty for another broker. */
+  Map<String, Object> connection(AbstractMessageListenerContainer<?, ?> container) {
+    Map<Object, Object> all = consumerSettings(container);
+    Map<String, Object> connection = new HashMap<>();
+    if (properties.isEscapements(all.get(BROKERS))) {
+      all.forEach((key, value) -> connection.put(key.toString(), value));
+      connection.keySet().removeIf(key -> !key.equals(BROKERS) && !SECURITY.matcher(key).matches());
+    }
+    return connection;
+  }
+
+  /** Sends what the shared producers for Escapement's broker still hold. Creates no producer. */
+  void flush() {
+    for (DefaultKafkaProducerFactory<?, ?> factory : producers) {
+      if (field(factory, "producer") instanceof Producer<?, ?> producer) {
+        producer.flush();
+      }
+    }
+  }
+
+  private static Map<Object, Object> consumerSettings(
+      AbstractMessageListenerContainer<?, ?> container) {
+    Properties own = container.getContainerProperties().getKafkaConsumerProperties();
     Map<Object, Object> all = new HashMap<>(settings(field(container, "consumerFactory")));
     own.stringPropertyNames().forEach(key -> all.put(key, own.getProperty(key)));
     all.putAll(own);
-    if (properties.isEscapements(all.get(BROKERS)) && !all.containsKey(RESET)) {
-      own.put(RESET, "earliest");
+    return all;
+  }
+
+  @SuppressWarnings("unchecked") // It does not look at records.
+  private void watch(Object factory) {
+    if (factory instanceof DefaultKafkaProducerFactory<?, ?> one) {
+      producers.add(one);
+    } else if (factory instanceof DefaultKafkaConsumerFactory<?, ?> one
+        && !one.getPostProcessors().contains(positions)) {
+      ((DefaultKafkaConsumerFactory<Object, Object>) one).addPostProcessor(positions);
     }
   }
 
@@ -84,9 +133,19 @@ final class KafkaRedirect implements BeanPostProcessor {
           streams.setStreamsConfiguration(settings);
         }
       }
+      // Its getProducerFactory throws.
+      case RoutingKafkaTemplate template -> {
+        if (field(template, "factoryMatchers") instanceof Map<?, ?> routes) {
+          routes.values().forEach(factory -> redirect(factory, name));
+        }
+        redirect(template.getKafkaAdmin(), name);
+      }
       case KafkaTemplate<?, ?> template -> {
         redirect(template.getProducerFactory(), name);
         redirect(template.getKafkaAdmin(), name);
+        if (template instanceof ReplyingKafkaTemplate) {
+          redirect(field(template, "replyContainer"), name);
+        }
       }
       case AbstractKafkaListenerContainerFactory<?, ?, ?> containers ->
           redirect(containers.getConsumerFactory(), name);
@@ -113,6 +172,9 @@ final class KafkaRedirect implements BeanPostProcessor {
       throw new IllegalStateException(
           "the bean '%s' would connect to the Kafka at %s, and the test can't change that; take its brokers from %s"
               .formatted(name, brokers, BrokerProperties.BROKERS));
+    }
+    if (properties.isEscapements(brokers)) {
+      watch(factory);
     }
   }
 

@@ -16,11 +16,13 @@ final class ListenerContainers implements SmartLifecycle {
 
   private final ListableBeanFactory beans;
   private final KafkaRedirect redirect;
+  private final ListenerBacklog backlog;
   private volatile boolean running;
 
   ListenerContainers(ListableBeanFactory beans, KafkaRedirect redirect) {
     this.beans = beans;
     this.redirect = redirect;
+    this.backlog = new ListenerBacklog(redirect);
   }
 
   static List<MessageListenerContainer> of(ListableBeanFactory beans) {
@@ -29,6 +31,11 @@ final class ListenerContainers implements SmartLifecycle {
                 .flatMap(registry -> registry.getListenerContainers().stream()),
             beans.getBeansOfType(MessageListenerContainer.class, false, false).values().stream())
         .toList();
+  }
+
+  /** See {@link ListenerBacklog#await}. */
+  boolean awaitBacklog() {
+    return running && backlog.await(of(beans));
   }
 
   @Override
@@ -44,6 +51,7 @@ final class ListenerContainers implements SmartLifecycle {
   @Override
   public void stop() {
     running = false;
+    backlog.close();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.escapement.test;
 import io.escapement.embedded.stub.StubProcess;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -13,6 +14,7 @@ public final class TestEscapement {
 
   private @Nullable StubProcess provider;
   private volatile FailureWatch failures = new FailureWatch(false);
+  private volatile BooleanSupplier listeners = () -> false;
 
   private TestEscapement() {}
 
@@ -24,6 +26,9 @@ public final class TestEscapement {
    * <p>Does not wait for tasks that are paused, held by a rate limit or behind a blocked key, or
    * that no running dispatcher has a handler or a channel for. Requests must have been committed,
    * or accepted through Kafka.
+   *
+   * <p>Also lets the running Kafka listeners get through what has been sent to their topics on the
+   * test broker. It goes on without one that makes no progress for ten seconds.
    *
    * <p>A schedule with more than 100 occurrences within the time runs only the last.
    *
@@ -51,7 +56,7 @@ public final class TestEscapement {
     return failedTasks();
   }
 
-  private static void pass(Duration time) {
+  private void pass(Duration time) {
     if (time.isNegative()) {
       throw new IllegalArgumentException("advance: time can't go back, but it is " + time);
     }
@@ -60,7 +65,7 @@ public final class TestEscapement {
           "advance: tasks run only after their transaction has committed; remove @Transactional"
               + " from the test");
     }
-    TimeTravel.withClock(Servers.running()).advance(time);
+    TimeTravel.withClock(Servers.running(), listeners).advance(time);
   }
 
   /**
@@ -84,12 +89,21 @@ public final class TestEscapement {
     failures = new FailureWatch(failOnQuarantine);
   }
 
+  void watchListeners(BooleanSupplier listeners) {
+    this.listeners = listeners;
+  }
+
+  void awaitListeners() {
+    TimeTravel.withClock(Servers.running(), listeners).awaitListeners(() -> {});
+  }
+
   void checkFailures() {
     failures.check();
   }
 
   synchronized void reset() {
     watchFailures(false);
+    watchListeners(() -> false);
     if (provider != null) {
       provider.reset();
     }

@@ -2,6 +2,7 @@ package io.escapement.test;
 
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
@@ -12,13 +13,23 @@ import java.util.function.LongConsumer;
  *     or {@code expired}
  * @param shiftTasks moves their deadlines by {@code :step}
  * @param clock is told each step, in milliseconds
+ * @param listeners waits for the application's Kafka listeners, and tells whether they had new
+ *     records
  */
-record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer clock) {
+record TimeTravel(
+    Servers servers,
+    String tasks,
+    String shiftTasks,
+    LongConsumer clock,
+    BooleanSupplier listeners) {
 
   private static final System.Logger LOG = System.getLogger(TimeTravel.class.getName());
 
   /** Each occurrence takes real time, and a schedule may have one every second. */
   private static final int MAX_OCCURRENCES = 100;
+
+  /** Tasks and listeners may go on giving each other work. */
+  private static final int MAX_ROUNDS = 20;
 
   /**
    * The tasks in the queues of running dispatchers. A follower, which has no due time, can't
@@ -158,13 +169,13 @@ record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer
    * Moves all deadlines and {@link TestClock}. Waits only for tasks that a running dispatcher
    * serves.
    */
-  static TimeTravel withClock(Servers servers) {
-    return new TimeTravel(servers, SERVED_TASKS, SHIFT_DEADLINES, TestClock::advance);
+  static TimeTravel withClock(Servers servers, BooleanSupplier listeners) {
+    return new TimeTravel(servers, SERVED_TASKS, SHIFT_DEADLINES, TestClock::advance, listeners);
   }
 
   /** Leaves expiry times as they are, and waits for every due task. */
   static TimeTravel withoutClock(Servers servers) {
-    return new TimeTravel(servers, ALL_TASKS, SHIFT_DUE_TIMES, millis -> {});
+    return new TimeTravel(servers, ALL_TASKS, SHIFT_DUE_TIMES, millis -> {}, () -> false);
   }
 
   void advance(Duration time) {
@@ -187,8 +198,17 @@ record TimeTravel(Servers servers, String tasks, String shiftTasks, LongConsumer
   /** Returns the time, by the clock of schedules, up to which it has run their occurrences. */
   private String runWhatIsDue() {
     String cutoff = Objects.requireNonNull(servers.query(FIRE));
-    servers.awaitNone(withTasks(UNFINISHED), cutoff);
+    Runnable awaitTasks = () -> servers.awaitNone(withTasks(UNFINISHED), cutoff);
+    awaitTasks.run();
+    awaitListeners(awaitTasks);
     return cutoff;
+  }
+
+  /** Waits until the listeners get no new records, also from each other. */
+  void awaitListeners(Runnable afterEachRound) {
+    for (int round = 0; round < MAX_ROUNDS && listeners.getAsBoolean(); round++) {
+      afterEachRound.run();
+    }
   }
 
   private void thinOutSchedules(long leftMillis) {

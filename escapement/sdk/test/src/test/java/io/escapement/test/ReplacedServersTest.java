@@ -6,6 +6,7 @@ import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,10 @@ import org.springframework.kafka.core.DefaultKafkaProducerFactory;
 import org.springframework.kafka.core.KafkaAdmin;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.core.RoutingKafkaTemplate;
+import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.KafkaMessageListenerContainer;
+import org.springframework.kafka.requestreply.ReplyingKafkaTemplate;
 
 /** No client is created, so the addresses are only texts. */
 class ReplacedServersTest {
@@ -141,6 +146,31 @@ class ReplacedServersTest {
               assertThat(clients(context)).containsOnly(Map.of(BROKERS, KIT));
               assertThat(context.getBean(KafkaStreamsConfiguration.class).asProperties())
                   .isEqualTo(Map.of(BROKERS, KIT));
+            });
+  }
+
+  @Test
+  void soDoTheFactoriesInsideRoutingAndReplyingTemplates() {
+    ProducerFactory<Object, Object> routed = new DefaultKafkaProducerFactory<>(IN_CODE);
+    ConsumerFactory<Object, Object> replies = new DefaultKafkaConsumerFactory<>(IN_CODE);
+    ReplyingKafkaTemplate<?, ?, ?> replying =
+        new ReplyingKafkaTemplate<>(
+            new DefaultKafkaProducerFactory<>(IN_CODE),
+            new KafkaMessageListenerContainer<>(replies, new ContainerProperties("replies")));
+    replying.setAutoStartup(false);
+    application(Map.of())
+        .withBean(
+            RoutingKafkaTemplate.class,
+            () -> new RoutingKafkaTemplate(Map.of(Pattern.compile(".*"), routed)))
+        .withBean(ReplyingKafkaTemplate.class, () -> replying)
+        .run(
+            context -> {
+              assertThat(context).hasNotFailed();
+              assertThat(
+                      List.of(
+                          routed.getConfigurationProperties(),
+                          replies.getConfigurationProperties()))
+                  .containsOnly(Map.of(BROKERS, KIT));
             });
   }
 

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.escapement.tasks.Publisher;
 import io.escapement.test.EscapementTest;
+import io.escapement.test.TestEscapement;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -101,7 +103,8 @@ class ExistingKafkaApplicationTest {
     }
 
     @KafkaListener(topics = TOPIC, groupId = "invoices")
-    void byDefault(String value) {
+    void byDefault(String value) throws InterruptedException {
+      Thread.sleep(value.equals("slow") ? 500 : 0);
       received.add("default " + value);
     }
 
@@ -139,13 +142,19 @@ class ExistingKafkaApplicationTest {
 
   @Test
   void allListenersGetWhatIsPublishedOrSent(
-      @Autowired Invoices invoices, @Autowired KafkaTemplate<String, String> template) {
+      @Autowired Invoices invoices,
+      @Autowired KafkaTemplate<String, String> template,
+      @Autowired TestEscapement escapement) {
     invoices.publisher.publish(new ProducerRecord<>(TOPIC, "published"));
     template.send(TOPIC, "sent").join();
     template.send("invoices.unread", "sent").join();
 
     awaitAll(invoices, "published");
     awaitAll(invoices, "sent");
+
+    invoices.publisher.publish(new ProducerRecord<>(TOPIC, "slow"));
+    escapement.advance(Duration.ZERO);
+    assertThat(invoices.received).contains("default slow", "code slow", "own slow");
   }
 
   /** Its listeners are in the same groups, and the topic has one partition. */
