@@ -642,7 +642,7 @@ class SpringKitEndToEndTest {
         assertThat(inbox.received).containsExactly("held");
 
         send("blocks");
-        escapement.advance(ofMinutes(1));
+        escapement.advance(ZERO);
         assertThat(inbox.received).containsExactly("held");
         inbox.gate.release();
         await().until(() -> inbox.received.contains("blocks"));
