@@ -49,11 +49,10 @@ public final class DispatcherStart {
   /** Creates the topics of declared queues, and checks the ledger and Kafka. */
   private record Checks(Config config, DispatchLedger ledger, Collection<String> declaredQueues) {
     Checks without(Set<String> queues) {
-      if (queues.isEmpty()) {
+      List<String> served = new ArrayList<>(config.names(Key.DISPATCHER_QUEUES));
+      if (!served.removeAll(queues) || served.isEmpty()) {
         return this;
       }
-      List<String> served = new ArrayList<>(config.names(Key.DISPATCHER_QUEUES));
-      served.removeAll(queues);
       return new Checks(
           config.with(Key.DISPATCHER_QUEUES, String.join(",", served)),
           ledger,
@@ -149,7 +148,7 @@ public final class DispatcherStart {
         QueueFollower following = queues.follower(ledger, config);
         follower = following;
         declaredQueues = queues.all();
-        if (config.isDefault(Key.DISPATCHER_QUEUES) && !following.current().isEmpty()) {
+        if (config.isDefault(Key.DISPATCHER_QUEUES)) {
           // Kafka may refuse the topic of a former queue, which another instance has chosen.
           formerQueues.addAll(declaredQueues);
           formerQueues.removeAll(following.current());
