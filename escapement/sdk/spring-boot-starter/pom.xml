@@ -162,6 +162,13 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <!-- The same for those of Log4j's API, in tests. -->
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <version>${errorprone.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <!-- The same for the PostgreSQL driver's annotations. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
