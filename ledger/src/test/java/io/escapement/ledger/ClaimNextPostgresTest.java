@@ -160,11 +160,16 @@ class ClaimNextPostgresTest {
         .containsExactly(tasks.get(0));
   }
 
+  /**
+   * The hinted claim has room for each of its lanes, because a smaller one leaves some out at
+   * random: 32 of the cursor, 32 stored ones whose turn has come, and the new one. If the new lane
+   * had to wait for a turn, it would get nothing.
+   */
   @Test
   void hintsLetANewTenantInAtOnceAndGiveAStoredOneNoMoreThanItsTurns() {
     claims.add(1_000, "'t' || n % 100", "work");
     claims.search(1);
-    assertThat(claims.hinted(64, claims.add(1, "'new'", "work")))
+    assertThat(claims.hinted(32 + 32 + 1, claims.add(1, "'new'", "work")))
         .anyMatch(task -> task.tenant().equals("new"));
     List<ClaimedTask> all = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
