@@ -128,13 +128,7 @@ class PublishKafkaTest {
     f.awaitState("DONE", 40);
     f.awaitState("FAILED", 5);
     assertThat(topics.values(small)).isEqualTo(good);
-    await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        f.db.column(
-                            "select subject from escapement.problems() where problem = 'NOT_PUBLISHED'"))
-                    .containsExactlyInAnyOrder(small, compacted, missing, commands));
+    awaitNotPublished(small, compacted, missing, commands);
 
     topics.create("missing", 1, Map.of());
     f.awaitState("DONE", 80);
@@ -164,15 +158,20 @@ class PublishKafkaTest {
     await().until(() -> f.db.number("select count(*) from escapement.deferred") == 1_501);
     assertThat(f.db.number("select count(*) from escapement.attempt")).isEqualTo(attempts + 1);
 
-    // Another dispatcher finds the topic in the ledger.
+    // Another dispatcher finds the topic in the ledger, and reports it until it exists.
     dispatcher.close();
     f.start(f.config());
+    String reports = "select count(*) from escapement.processes where troubles::text ~ 'typo'";
+    await().until(() -> f.db.number(reports) == 1);
     topics.create("typo", 1, Map.of());
     f.awaitState("DONE", 1_502);
     assertThat(topics.values(missing)).startsWith("first").endsWith(values.toArray(String[]::new));
-    assertThat(
-            f.db.column(
-                "select subject from escapement.problems() where problem = 'NOT_PUBLISHED'"))
-        .isEmpty();
+    awaitNotPublished();
+  }
+
+  /** Some problems come from the dispatchers' reports, which can be ten seconds old. */
+  private void awaitNotPublished(String... subjects) {
+    String shown = "select subject from escapement.problems() where problem = 'NOT_PUBLISHED'";
+    await().untilAsserted(() -> assertThat(f.db.column(shown)).containsExactlyInAnyOrder(subjects));
   }
 }
