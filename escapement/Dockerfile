@@ -4,7 +4,7 @@
 #   docker build -t escapement escapement/target/escapement-slim
 #
 # The full distribution (escapement/target/escapement) also contains the servers for demo, up and
-# bench. The base image needs Java 21 or newer, glibc and useradd.
+# bench. The base image needs Java 25 or newer, glibc and useradd.
 ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 

@@ -184,7 +184,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>${java.command}</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <classpathScope>test</classpathScope>
                   <arguments>
                     <argument>-Dlogback.configurationFile=${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</argument>

@@ -86,7 +86,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>${java.command}</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <classpathScope>test</classpathScope>
                   <arguments>
                     <argument>-classpath</argument>
@@ -218,7 +218,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>${java.command}</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <classpathScope>test</classpathScope>
                   <arguments>
                     <argument>-Xmx2g</argument>

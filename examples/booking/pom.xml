@@ -15,7 +15,7 @@
   <version>0.5.0-SNAPSHOT</version>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <escapement.version>0.5.0-SNAPSHOT</escapement.version>
   </properties>
 
@@ -84,21 +84,6 @@
           <!-- Makes the tests' JVM start faster. -->
           <argLine>-XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m</argLine>
         </configuration>
-      </plugin>
-      <!-- Only needed if Maven runs on a JDK older than 21. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -19,7 +19,7 @@
   <description>The application that bench dispatch runs with --jpa. Not part of the distribution.</description>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- The same as in the root pom. -->
@@ -53,21 +53,6 @@
       <plugin>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>
-      </plugin>
-      <!-- Only needed if Maven runs on a JDK older than 21. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

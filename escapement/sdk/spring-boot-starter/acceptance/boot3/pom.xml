@@ -18,7 +18,7 @@
   <name>Escapement: tests on Spring Boot 3.5</name>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <!-- A JUnit tag; if empty, all tests run. -->
     <boot3.tests>both-boots</boot3.tests>
     <maven.install.skip>true</maven.install.skip>
@@ -108,21 +108,6 @@
         <configuration>
           <skipIfEmpty>true</skipIfEmpty>
         </configuration>
-      </plugin>
-      <!-- Only needed if Maven runs on a JDK older than 21. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

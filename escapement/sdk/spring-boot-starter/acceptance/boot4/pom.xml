@@ -18,7 +18,7 @@
   <name>Escapement: tests on Spring Boot 4</name>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -108,21 +108,6 @@
           <skipIfEmpty>true</skipIfEmpty>
         </configuration>
       </plugin>
-      <!-- Only needed if Maven runs on a JDK older than 21. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -131,7 +116,7 @@
       <!-- As in the root pom, which this module does not inherit. -->
       <id>error-prone</id>
       <activation>
-        <jdk>[21,26)</jdk>
+        <jdk>[25,26)</jdk>
       </activation>
       <build>
         <plugins>

@@ -18,7 +18,7 @@
   <name>Escapement: existing application on Spring Boot 3.5</name>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <escapement.version>${project.version}</escapement.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -126,21 +126,6 @@
           <classifier>after</classifier>
           <attach>false</attach>
         </configuration>
-      </plugin>
-      <!-- Only needed if Maven runs on a JDK older than 21. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

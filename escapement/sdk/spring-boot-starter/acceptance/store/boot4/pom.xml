@@ -18,7 +18,7 @@
   <name>Escapement: existing application on Spring Boot 4</name>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <escapement.version>${project.version}</escapement.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -129,21 +129,6 @@
           <attach>false</attach>
         </configuration>
       </plugin>
-      <!-- Only needed if Maven runs on a JDK older than 21. -->
-      <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[21,)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 
@@ -152,7 +137,7 @@
       <!-- As in the root pom, which this module does not inherit. -->
       <id>error-prone</id>
       <activation>
-        <jdk>[21,26)</jdk>
+        <jdk>[25,26)</jdk>
       </activation>
       <build>
         <plugins>

@@ -34,7 +34,7 @@ class LauncherEndToEndTest {
   void itSaysItsVersionWithTheJavaThatItFound() throws Exception {
     Result result = escapement.run("--version");
     assertThat(result.exit()).isZero();
-    assertThat(result.out()).contains("escapement 0.").containsPattern("Java (2[1-9]|[3-9]\\d)");
+    assertThat(result.out()).contains("escapement 0.").containsPattern("Java (2[5-9]|[3-9]\\d)");
     assertThat(result.err()).isEmpty();
   }
 
@@ -52,8 +52,8 @@ class LauncherEndToEndTest {
   @Tag("long")
   @Test
   void anOldJavaInJavaHomeIsPassedOver() throws Exception {
-    escapement.with("JAVA_HOME", fakeJava("17.0.2").toString());
-    assertThat(escapement.run("--version").out()).contains("Java ").doesNotContain("17.0.2");
+    escapement.with("JAVA_HOME", fakeJava("24.0.2").toString());
+    assertThat(escapement.run("--version").out()).contains("Java ").doesNotContain("24.0.2");
   }
 
   @Test
@@ -77,7 +77,7 @@ class LauncherEndToEndTest {
     for (String tool : TOOLS) {
       script(bin.resolve(tool), "exec " + whereIs(tool) + " \"$@\"");
     }
-    Files.createSymbolicLink(bin.resolve("java"), fakeJava("17.0.2").resolve("bin/java"));
+    Files.createSymbolicLink(bin.resolve("java"), fakeJava("24.0.2").resolve("bin/java"));
     // The usual places can't be emptied, but a copy can look at others.
     Path copy = copyOfLauncher();
     Files.writeString(
@@ -90,7 +90,7 @@ class LauncherEndToEndTest {
     assertThat(result.exit()).isEqualTo(2);
     assertThat(result.err())
         .isEqualTo(
-            "escapement: no Java 21 or newer found in JAVA_HOME, on the PATH or in the usual"
+            "escapement: no Java 25 or newer found in JAVA_HOME, on the PATH or in the usual"
                 + " directories; install one, for example Temurin 25, or set JAVA_HOME\n");
   }
 
