@@ -51,7 +51,6 @@
     <dependency>
       <groupId>io.cloudevents</groupId>
       <artifactId>cloudevents-core</artifactId>
-      <version>${cloudevents.version}</version>
     </dependency>
     <!-- Only so that javac finds the annotations in the SDK's class files. -->
     <dependency>

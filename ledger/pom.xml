@@ -67,7 +67,7 @@
     <dependency>
       <groupId>software.amazon.jdbc</groupId>
       <artifactId>aws-advanced-jdbc-wrapper</artifactId>
-      <version>3.2.0</version>
+      <version>4.3.0</version>
       <scope>test</scope>
     </dependency>
     <!-- Its CronExpression is the reference for six fields. -->

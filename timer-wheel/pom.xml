@@ -50,7 +50,7 @@
     <profile>
       <id>pit</id>
       <properties>
-        <pitest.version>1.30.2</pitest.version>
+        <pitest.version>1.31.0</pitest.version>
         <pitest-junit5.version>1.2.3</pitest-junit5.version>
       </properties>
       <dependencies>
@@ -117,9 +117,9 @@
     <profile>
       <id>bench</id>
       <properties>
-        <agrona.version>2.6.0</agrona.version>
+        <agrona.version>2.6.1</agrona.version>
         <jmh.version>1.37</jmh.version>
-        <netty.version>4.2.4.Final</netty.version>
+        <netty.version>4.2.22.Final</netty.version>
         <skipTests>true</skipTests>
         <!-- A separate directory, so that the next test run does not find the benchmarks. -->
         <test.output>bench-classes</test.output>
@@ -154,7 +154,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>
-            <version>3.6.1</version>
+            <version>3.9.1</version>
             <executions>
               <execution>
                 <id>bench-sources</id>

@@ -123,7 +123,6 @@
     <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>${jackson3.version}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.networknt.schema.Error;
+import com.networknt.schema.InputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
@@ -58,10 +59,10 @@ final class WireFormat {
     for (Message message : MESSAGES.getOrDefault(topic, List.of())) {
       List<Error> errors = new ArrayList<>();
       if (message.payload != null) {
-        errors.addAll(message.payload.validate(JSON.readTree(value)));
+        errors.addAll(message.payload.validate(JSON.readTree(value).toString(), InputFormat.JSON));
       }
       if (message.headers != null) {
-        errors.addAll(message.headers.validate(fields));
+        errors.addAll(message.headers.validate(fields.toString(), InputFormat.JSON));
       }
       if (errors.isEmpty()) {
         return;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.networknt.schema.InputFormat;
 import io.escapement.e2e.WireFormat.Message;
 import io.escapement.ingest.read.RequestReader;
 import io.escapement.ledger.TopicNames;
@@ -138,7 +139,8 @@ class WireFormatTest {
         .flatMap(List::stream)
         // Their payload is any data.
         .filter(message -> message.payload() != null && !message.name().equals("binaryRequest"))
-        .filter(message -> message.payload().validate(payload).isEmpty())
+        .filter(
+            message -> message.payload().validate(payload.toString(), InputFormat.JSON).isEmpty())
         .map(Message::name)
         .toList();
   }

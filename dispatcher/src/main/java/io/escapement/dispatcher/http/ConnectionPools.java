@@ -6,11 +6,13 @@ import java.net.Socket;
 import java.net.SocketException;
 import javax.net.ssl.SSLSocket;
 import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.SchemePortResolver;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.impl.io.DefaultHttpClientConnectionOperator;
-import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.io.DetachedSocketFactory;
 import org.apache.hc.client5.http.io.HttpClientConnectionManager;
+import org.apache.hc.client5.http.io.HttpClientConnectionOperator;
 import org.apache.hc.client5.http.io.ManagedHttpClientConnection;
 import org.apache.hc.client5.http.ssl.TlsSocketStrategy;
 import org.apache.hc.core5.http.ClassicHttpRequest;
@@ -41,25 +43,36 @@ final class ConnectionPools {
    */
   static HttpClientConnectionManager create(
       DnsResolver resolver, DetachedSocketFactory sockets, TlsSocketStrategy tls) {
-    PoolingHttpClientConnectionManager connections =
-        new PoolingHttpClientConnectionManager(
-            new DefaultHttpClientConnectionOperator(
+    // The builder, because the manager's constructors differ between the versions that Spring Boot
+    // may choose.
+    PoolingHttpClientConnectionManagerBuilder builder =
+        new PoolingHttpClientConnectionManagerBuilder() {
+          @Override
+          protected HttpClientConnectionOperator createConnectionOperator(
+              SchemePortResolver ports, DnsResolver dns, TlsSocketStrategy https) {
+            return new DefaultHttpClientConnectionOperator(
                 sockets,
-                null,
-                resolver,
-                RegistryBuilder.<TlsSocketStrategy>create().register("https", tls).build()),
-            PoolConcurrencyPolicy.STRICT,
-            PoolReusePolicy.LIFO,
-            null,
-            socket -> new EarlyAnswerConnection(LIMITS));
-    // Without a limit, because the dispatcher limits the calls.
-    connections.setMaxTotal(Integer.MAX_VALUE);
-    connections.setDefaultMaxPerRoute(Integer.MAX_VALUE);
-    // Checked before each use, because a call on a connection that the server has closed has an
-    // unknown outcome.
-    connections.setDefaultConnectionConfig(
-        ConnectionConfig.custom().setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS).build());
-    return connections;
+                ports,
+                dns,
+                RegistryBuilder.<TlsSocketStrategy>create().register("https", https).build());
+          }
+        };
+    return builder
+        .setDnsResolver(resolver)
+        .setTlsSocketStrategy(tls)
+        .setPoolConcurrencyPolicy(PoolConcurrencyPolicy.STRICT)
+        .setConnPoolPolicy(PoolReusePolicy.LIFO)
+        .setConnectionFactory(_ -> new EarlyAnswerConnection(LIMITS))
+        // Without a limit, because the dispatcher limits the calls.
+        .setMaxConnTotal(Integer.MAX_VALUE)
+        .setMaxConnPerRoute(Integer.MAX_VALUE)
+        // Checked before each use, because a call on a connection that the server has closed has an
+        // unknown outcome.
+        .setDefaultConnectionConfig(
+            ConnectionConfig.custom()
+                .setValidateAfterInactivity(TimeValue.ZERO_MILLISECONDS)
+                .build())
+        .build();
   }
 
   /**
@@ -72,6 +85,7 @@ final class ConnectionPools {
     private volatile boolean broken;
     private volatile boolean closed;
     private volatile @Nullable Socket socket;
+    private volatile @Nullable Thread sender;
     private volatile Timeout timeoutInUse = Timeout.DISABLED;
 
     EarlyAnswerConnection(Http1Config limits) {
@@ -129,16 +143,23 @@ final class ConnectionPools {
 
     @Override
     public void close(CloseMode mode) {
-      closed = true;
-      super.close(mode);
+      // The superclass closes after a failed write, before the response is read. A cancellation
+      // comes from another thread.
+      if (!Thread.currentThread().equals(sender)) {
+        closed = true;
+        super.close(mode);
+      }
     }
 
     @Override
     public void sendRequestEntity(ClassicHttpRequest request) throws HttpException, IOException {
+      sender = Thread.currentThread();
       try {
         super.sendRequestEntity(request);
       } catch (SocketException e) {
         broken = true;
+      } finally {
+        sender = null;
       }
     }
 

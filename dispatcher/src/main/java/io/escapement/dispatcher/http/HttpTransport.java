@@ -14,6 +14,8 @@ import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.ChainElement;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.routing.DefaultProxyRoutePlanner;
+import org.apache.hc.client5.http.impl.routing.DefaultRoutePlanner;
 import org.apache.hc.client5.http.io.DetachedSocketFactory;
 import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.core5.http.ClassicHttpResponse;
@@ -68,7 +70,11 @@ final class HttpTransport implements AutoCloseable {
     this.client =
         HttpClients.custom()
             .setConnectionManager(ConnectionPools.create(resolver, sockets, config.tls()))
-            .setProxy(forwarder == null ? null : forwarder.host())
+            // The default planner would use the JVM's HTTP proxy.
+            .setRoutePlanner(
+                forwarder == null
+                    ? new DefaultRoutePlanner(null)
+                    : new DefaultProxyRoutePlanner(forwarder.host()))
             .evictIdleConnections(KEEP_ALIVE)
             .disableAutomaticRetries()
             .disableRedirectHandling()

@@ -169,7 +169,9 @@ final class EventAttributes {
     }
     CloudEventBuilder builder = CloudEventBuilder.v1();
     for (Map.Entry<String, String> attribute : values.entrySet()) {
-      if (!attribute.getKey().equals(SPEC_VERSION)) {
+      // The SDK throws for an empty subject. A request's reader refuses it; a command's ignores it.
+      boolean emptySubject = attribute.equals(Map.entry("subject", ""));
+      if (!attribute.getKey().equals(SPEC_VERSION) && !emptySubject) {
         set(builder, attribute.getKey(), attribute.getValue());
       }
     }

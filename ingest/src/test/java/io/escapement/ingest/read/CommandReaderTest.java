@@ -38,6 +38,11 @@ class CommandReaderTest {
   }
 
   @Test
+  void anEmptySubjectIsIgnored() {
+    assertThat(command(binary(ARGUMENTS).with("ce_subject", "")).data()).isEqualTo(ARGUMENTS);
+  }
+
+  @Test
   void structuredModeHasTheArgumentsInAMember() {
     String long64k = "é".repeat(64_000);
     for (String data :
