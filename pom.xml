@@ -77,7 +77,7 @@
     <slow.checks.phase>none</slow.checks.phase>
     <!-- The files that Error Prone checks: patterns, separated by commas. NullAway checks all sources. -->
     <lint.files>**/*.java</lint.files>
-    <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
+    <errorprone.plugin>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:ArrayRecordComponent:OFF -Xep:MixedMutabilityReturnType:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.plugin>
     <!-- Independent test classes run in parallel. A class that needs the whole JVM is @Isolated. -->
     <independent.test.classes>concurrent</independent.test.classes>
     <!-- Modules whose test classes share no state set this to the value above. -->

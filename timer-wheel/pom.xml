@@ -79,7 +79,6 @@
             <artifactId>exec-maven-plugin</artifactId>
             <executions>
               <execution>
-                <!-- Uses PIT's command line, because its Maven plugin does not support toolchains. -->
                 <id>mutations</id>
                 <phase>verify</phase>
                 <goals>

@@ -30,7 +30,7 @@ class ClaimLimitPostgresTest {
 
   private static List<Integer> claims(int limit) {
     try (TestLedger db = TestLedger.create()) {
-      var unused =
+      var _ =
           db.submit(
               db.ingest(),
               IntStream.range(0, 35)

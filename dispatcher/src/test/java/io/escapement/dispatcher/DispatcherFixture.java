@@ -266,7 +266,7 @@ final class DispatcherFixture implements AutoCloseable {
                   + tenant
                   + "'")) {
         String[] parts = hint.split(" ", 2);
-        var unused =
+        var _ =
             producer.send(
                 new ProducerRecord<>(
                     topics.dispatch("default"),

@@ -126,11 +126,11 @@ class DispatcherKafkaTest {
       db.submit(ingest, request("valid").build());
       for (int n = 0; n < 20; n++) {
         byte[] bad = hint.formatted(1_000_000 + n, "a\\u0000b").getBytes(UTF_8);
-        var unused = producer.send(new ProducerRecord<>(topic, 0, null, bad));
+        var _ = producer.send(new ProducerRecord<>(topic, 0, null, bad));
       }
       long task = db.number("select id from escapement.task");
       byte[] valid = hint.formatted(task, "acme").getBytes(UTF_8);
-      var unused = producer.send(new ProducerRecord<>(topic, 0, null, valid));
+      var _ = producer.send(new ProducerRecord<>(topic, 0, null, valid));
     }
     fixture.awaitState("DONE", 1);
     assertThat(dispatcher.stats().troubles()).isEmpty();
@@ -159,7 +159,7 @@ class DispatcherKafkaTest {
             Map.of("bootstrap.servers", TestBroker.bootstrapServers()),
             new ByteArraySerializer(),
             new ByteArraySerializer())) {
-      var unused = producer.send(record);
+      var _ = producer.send(record);
     }
   }
 }

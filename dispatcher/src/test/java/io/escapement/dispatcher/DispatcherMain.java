@@ -70,7 +70,7 @@ final class DispatcherMain {
             channels,
             System::nanoTime);
     ScheduledExecutorService reporter = Executors.newSingleThreadScheduledExecutor();
-    var unused =
+    var _ =
         reporter.scheduleWithFixedDelay(
             () -> report(dispatcher.stats(), directory.resolve(name + ".stats")),
             0,

@@ -53,7 +53,7 @@ class FrozenDispatcherCrashTest {
       Path go = directory.resolve("go");
       // It means to end its work: join() waits on through interrupts, which are then forgotten.
       CompletableFuture.runAsync(() -> await().forever().until(() -> Files.exists(go))).join();
-      var unused = Thread.interrupted();
+      var _ = Thread.interrupted();
       return HandlerResult.done("the late one".getBytes(UTF_8));
     }
   }

@@ -203,7 +203,7 @@ class KilledDispatcherCrashTest {
     await().until(() -> waiting("due_at < clock_timestamp() - interval '100 ms'") > 0);
     assertThat(effects()).isEqualTo(HELD);
 
-    var unused = fixture.start(timed(fixture.config(), Duration.ofSeconds(2), sweep), new Done());
+    var _ = fixture.start(timed(fixture.config(), Duration.ofSeconds(2), sweep), new Done());
     fixture.awaitState("DONE", 3 * HELD);
     assertThat(effects()).isEqualTo(3 * HELD);
     assertThat(
@@ -250,7 +250,7 @@ class KilledDispatcherCrashTest {
     assertThat(fixture.db.number("select used_tasks from escapement.budgets where tenant is null"))
         .isEqualTo(2 * HELD);
 
-    var unused = fixture.start(fixture.config(), new SharedFee());
+    var _ = fixture.start(fixture.config(), new SharedFee());
     fixture.awaitState("DONE", 3 * HELD);
     assertThat(fixture.db.number(outcomes)).isEqualTo(3 * HELD);
     assertThat(fixture.db.column("select task from public.fee"))
@@ -277,7 +277,7 @@ class KilledDispatcherCrashTest {
 
     fixture.kill(killed);
     fixture.db.expireLeases();
-    var unused = fixture.start(fixture.config(), new SharedFee());
+    var _ = fixture.start(fixture.config(), new SharedFee());
     await()
         .until(
             () ->
@@ -305,7 +305,7 @@ class KilledDispatcherCrashTest {
     await().until(() -> Files.exists(calls) && Files.size(calls) > 0);
     fixture.kill(killed);
     fixture.db.expireLeases();
-    var unused =
+    var _ =
         fixture.start(
             fixture.config(),
             handler(

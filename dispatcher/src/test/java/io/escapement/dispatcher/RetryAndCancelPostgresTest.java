@@ -126,7 +126,7 @@ class RetryAndCancelPostgresTest {
   private List<Duration> gapsWithBackoff(Duration base) {
     fixture.operator.defineKind(
         KindDefinition.local("work").withBackoff(base, Duration.ofSeconds(10), 0), "test");
-    var unused =
+    var _ =
         fixture.start(
             fixture.config(),
             handler(
@@ -156,7 +156,7 @@ class RetryAndCancelPostgresTest {
   void aTaskThatHasUsedUpItsTriesIsFailedAndHasNoEffect() {
     fixture.operator.defineKind(
         KindDefinition.local("work").withBackoff(BACKOFF, Duration.ofSeconds(10), 0), "test");
-    var unused =
+    var _ =
         fixture.start(
             fixture.config(),
             handler(
@@ -186,7 +186,7 @@ class RetryAndCancelPostgresTest {
   /** The call can't be taken back; what was to be committed here is not. */
   @Test
   void aCancelAfterACallOutsideLeavesTheCallAndNoLocalEffect() throws Exception {
-    var unused =
+    var _ =
         fixture.start(
             fixture.config(),
             handler(
@@ -213,7 +213,7 @@ class RetryAndCancelPostgresTest {
     fixture.db.execute(
         "create table public.booking (id text primary key);"
             + "grant insert on public.booking to escapement_dispatcher");
-    var unused = fixture.start(fixture.config(), booking());
+    var _ = fixture.start(fixture.config(), booking());
     fixture.submit(2, i -> request(i == 0 ? "a" : "b"));
     await().until(() -> calls.size() == 2);
     assertThat(fixture.operator.cancel("/test", "a", false, "test"))

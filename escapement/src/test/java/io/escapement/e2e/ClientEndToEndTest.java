@@ -83,7 +83,7 @@ class ClientEndToEndTest {
     List<CompletableFuture<CancelResult>> cancelled = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       Request request = timer("a \"quoted\" #" + i);
-      var unused = client.submit(request);
+      var _ = client.submit(request);
       moved.add(client.reschedule(request, nextWeek));
       cancelled.add(client.cancel(request, "paid\0"));
     }
@@ -130,7 +130,7 @@ class ClientEndToEndTest {
   void aCommandGoesToTheTopicOfItsRequest() {
     try (EscapementClient own = EscapementClient.create(config().withTenantTopics(true))) {
       Request request = timer("1").tenant(OWN_TOPIC);
-      var unused = own.submit(request);
+      var _ = own.submit(request);
       assertThat(own.cancel(request).join()).isInstanceOf(CancelResult.Cancelled.class);
     }
   }
@@ -139,7 +139,7 @@ class ClientEndToEndTest {
   void aCommandThatIsSubmittedLikeARequestFollowsItAndHasATrueReceipt() throws Exception {
     List<CompletableFuture<Receipt>> cancelled = new ArrayList<>();
     for (int i = 0; i < 40; i++) {
-      var unused = client.submit(timer("" + i));
+      var _ = client.submit(timer("" + i));
       cancelled.add(client.submit(cancelEvent("" + i)));
     }
     assertThat(answers(cancelled)).hasOnlyElementsOfType(Receipt.Accepted.class);

@@ -70,7 +70,7 @@ class HangingViewsKafkaTest {
       commitAs(
           APPLICATION + "-of-another-team",
           producer -> {
-            var unused = producer.send(new ProducerRecord<>(rates.topic(), "key", "value"));
+            var _ = producer.send(new ProducerRecord<>(rates.topic(), "key", "value"));
           });
       List<TopicPartition> cut = List.of(pressure, changelog, offsets, rates);
       await().until(() -> open(cut).isEmpty());

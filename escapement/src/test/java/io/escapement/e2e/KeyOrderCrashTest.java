@@ -144,7 +144,7 @@ class KeyOrderCrashTest {
       throws Exception {
     Request request = Request.of(ORDERED).source("/later").key("later").in(Duration.ofDays(1));
     Instant due = Instant.now().plus(Duration.ofDays(2));
-    var unused = client.submit(request.id("1"));
+    var _ = client.submit(request.id("1"));
     var moved = client.reschedule(request.id("1"), due);
     var cancelled = client.cancel("/later", "1");
     assertThat(moved.join()).isInstanceOf(RescheduleResult.Rescheduled.class);
@@ -166,10 +166,9 @@ class KeyOrderCrashTest {
           String id = kind + "/" + key + "/" + number;
           if (key.startsWith("producer")) {
             String event = Event.of(id, "north", kind).about(key).with("\"data\":" + number).json();
-            var unused =
-                producer.send(new ProducerRecord<>(pipeline.topics().requests(), key, event));
+            var _ = producer.send(new ProducerRecord<>(pipeline.topics().requests(), key, event));
           } else if (key.startsWith("client")) {
-            var unused = client.submit(Request.of(kind).id(id).key(key).data("" + number));
+            var _ = client.submit(Request.of(kind).id(id).key(key).data("" + number));
           } else {
             enqueues.append(
                 "select escapement.enqueue('/sql', '%s', '%s', '%d', 'north', p_subject => '%s');"

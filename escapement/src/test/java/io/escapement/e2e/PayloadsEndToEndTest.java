@@ -171,7 +171,7 @@ class PayloadsEndToEndTest {
             new ByteArraySerializer(),
             new ByteArraySerializer())) {
       for (Sent sent : requests) {
-        var unused = producer.send(record(way, sent, pipeline.topics().requests()));
+        var _ = producer.send(record(way, sent, pipeline.topics().requests()));
       }
     }
   }

@@ -60,7 +60,7 @@ class HostileTopicKafkaTest {
             new ByteArraySerializer(),
             new ByteArraySerializer())) {
       for (int i = 0; i < BLANKS; i++) {
-        var unused = producer.send(new ProducerRecord<>(fixture.topic(), 0, null, blanks));
+        var _ = producer.send(new ProducerRecord<>(fixture.topic(), 0, null, blanks));
       }
     }
     fixture.produce(0, fixture.request("good"));

@@ -400,7 +400,7 @@ class ProblemsPostgresTest {
   }
 
   private void submit(String id) {
-    var unused = db.submit(db.ingest(), request(id).build());
+    var _ = db.submit(db.ingest(), request(id).build());
   }
 
   private void dispatcher(List<String> kinds, List<String> limits, List<String> outages) {

@@ -67,7 +67,7 @@ final class HintSender {
   }
 
   private void send(ProducerRecord<byte[], byte[]> hint) {
-    var unused =
+    var _ =
         producer.send(
             hint,
             (metadata, error) -> {

@@ -285,7 +285,7 @@ final class KafkaSink implements RelaySink {
     requireAccepted();
     ProducerRecord<byte[], byte[]> record = fitting(event);
     recovery.tracker().sent(record.topic());
-    var unused =
+    var _ =
         producer.send(
             record,
             (metadata, error) -> {

@@ -220,10 +220,10 @@ final class HintConsumer implements Loop.Body {
     if (consumer != null) {
       LOG.warn("{}: the database is unreachable; releasing the slots to other dispatchers", topic);
       finish();
-      var unused = driver.setSlots(Set.of());
+      var _ = driver.setSlots(Set.of());
     }
     try {
-      var unused = ledger.clock();
+      var _ = ledger.clock();
     } catch (LedgerException e) {
       throw new LedgerException(
           "the database can't be reached, the slots are left to other dispatchers: "
@@ -314,7 +314,7 @@ final class HintConsumer implements Loop.Body {
         owner.position(partition);
         partitions.add(partition.partition());
       }
-      var unused = updateSlots();
+      var _ = updateSlots();
     }
 
     @Override

@@ -15,7 +15,7 @@ public final class InProcessHints implements HintSource {
 
   @Override
   public void serve(String queue, DriverMailbox driver, Loops loops) {
-    var unused = driver.setSlots(Set.copyOf(TaskFinder.ALL_SLOTS));
+    var _ = driver.setSlots(Set.copyOf(TaskFinder.ALL_SLOTS));
   }
 
   @Override

@@ -116,7 +116,7 @@ final class Timers {
 
   void fire(Instant now, Consumer<Hint> due) {
     wheelNanos = Math.max(wheelNanos, LedgerClock.epochNanos(now));
-    var unused =
+    var _ =
         wheel.advance(
             wheelNanos,
             Integer.MAX_VALUE,

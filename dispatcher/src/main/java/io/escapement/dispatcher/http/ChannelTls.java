@@ -32,6 +32,7 @@ final class ChannelTls {
   private ChannelTls() {}
 
   /** Without the keys {@code tls.*}, the JVM's settings apply. */
+  @SuppressWarnings("deprecation") // In older versions, createDefault ignores the JVM's key store.
   static TlsSocketStrategy read(ChannelSettings settings) {
     settings.require("tls.ca", "tls.ca-password");
     settings.require("tls.certificate", "tls.key", "tls.password");
@@ -71,6 +72,7 @@ final class ChannelTls {
     return "";
   }
 
+  @SuppressWarnings("deprecation") // Nothing else reads https.protocols and https.cipherSuites.
   private static TlsSocketStrategy strategy(SSLContext context, HostnameVerificationPolicy policy) {
     return new DefaultClientTlsStrategy(
         context,

@@ -48,6 +48,7 @@ final class HttpTransport implements AutoCloseable {
   private final @Nullable ProxyServer forwarder;
 
   /** Creates a client with its own pool, for one of a channel's URLs. */
+  @SuppressWarnings("deprecation") // evictExpiredConnections lets the server choose the idle time.
   HttpTransport(
       HttpChannelConfig config,
       Template url,
@@ -112,7 +113,7 @@ final class HttpTransport implements AutoCloseable {
     HttpClientContext context = HttpClientContext.create();
     CompletableFuture<Void> ended = new CompletableFuture<>();
     // On its own thread, because closing a connection can block.
-    var unused =
+    var _ =
         ended
             .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
             .exceptionallyAsync(

@@ -59,7 +59,7 @@ class InterceptorPostgresTest {
   void oneThatDoesNotProceedFailsOrPostponesOnlyItsTask() {
     f.interceptors.add(
         (task, attempt) -> {
-          var unused = catchThrowable(attempt::proceed);
+          var _ = catchThrowable(attempt::proceed);
         });
     f.interceptors.add(
         (task, attempt) -> {

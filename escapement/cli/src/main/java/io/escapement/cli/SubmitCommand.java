@@ -119,7 +119,7 @@ final class SubmitCommand extends ConfiguredCommand {
               return;
             }
             EventLocation location = line.location();
-            var unused =
+            var _ =
                 requestBytes
                     .send(line.value(), sender)
                     .thenAccept(receipt -> answers.add("", location, receipt));

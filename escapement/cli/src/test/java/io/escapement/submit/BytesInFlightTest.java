@@ -21,7 +21,7 @@ class BytesInFlightTest {
             .daemon()
             .start(
                 () -> {
-                  var unusedAnswer = bytes.send(new byte[6], event -> first);
+                  var _ = bytes.send(new byte[6], event -> first);
                   sent.set(true);
                 });
     while (third.isAlive() && third.getState() != Thread.State.WAITING) {

@@ -102,7 +102,7 @@ final class BcryptVerifier {
     }
     while (missingRounds > 0) {
       int cost = Long.numberOfTrailingZeros(missingRounds);
-      var unused = check.test(password, "$2y$" + cost / 10 + cost % 10 + "$" + ".".repeat(53));
+      var _ = check.test(password, "$2y$" + cost / 10 + cost % 10 + "$" + ".".repeat(53));
       missingRounds -= 1L << cost;
     }
     return false;

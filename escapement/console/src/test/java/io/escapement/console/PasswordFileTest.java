@@ -191,7 +191,7 @@ class PasswordFileTest {
 
   private long roundsOf(String credentials) throws IOException, HttpError {
     rounds.set(0);
-    var unused = login(credentials);
+    var _ = login(credentials);
     return rounds.get();
   }
 }

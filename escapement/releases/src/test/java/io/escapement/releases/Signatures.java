@@ -111,7 +111,7 @@ final class Signatures {
     String name = "";
     for (String line : released) {
       if (line.startsWith(INDENT)) {
-        types.computeIfAbsent(name, unused -> new TreeSet<>()).add(line.strip());
+        types.computeIfAbsent(name, _ -> new TreeSet<>()).add(line.strip());
       } else {
         name = line;
       }

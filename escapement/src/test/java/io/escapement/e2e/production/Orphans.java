@@ -14,6 +14,6 @@ final class Orphans {
     Process shell =
         new ProcessBuilder("/bin/sh", "-c", script, Long.toString(process.pid())).start();
     // Its number may be given to another process.
-    var unused = process.onExit().thenRun(() -> shell.toHandle().destroyForcibly());
+    var _ = process.onExit().thenRun(() -> shell.toHandle().destroyForcibly());
   }
 }

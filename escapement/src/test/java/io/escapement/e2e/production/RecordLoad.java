@@ -105,7 +105,7 @@ final class RecordLoad implements AutoCloseable {
     for (int i = 0; i < headers.length; i += 2) {
       record.headers().add("escapement-" + headers[i], headers[i + 1].getBytes(UTF_8));
     }
-    var unused = producer.send(record, stored);
+    var _ = producer.send(record, stored);
   }
 
   /** Reads on, and returns what is wrong with the records so far. */

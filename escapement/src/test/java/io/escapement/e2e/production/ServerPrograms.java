@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds PostgreSQL and PgBouncer. Maven runs this source file before the build, so it may use
- * nothing but the library of Java 17.
+ * nothing but the JDK.
  */
 public final class ServerPrograms {
 

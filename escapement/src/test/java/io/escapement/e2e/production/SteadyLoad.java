@@ -86,7 +86,7 @@ final class SteadyLoad implements AutoCloseable {
     senders = Executors.newScheduledThreadPool(ways.size(), Thread.ofPlatform().daemon().factory());
     for (Runnable sender : ways) {
       AtomicLong lastNanos = new AtomicLong(System.nanoTime() - MIN_GAP_NANOS);
-      var unused =
+      var _ =
           senders.scheduleAtFixedRate(
               () -> sendGroup(sender, lastNanos), 0, INTERVAL_MILLIS, MILLISECONDS);
     }
@@ -163,7 +163,7 @@ final class SteadyLoad implements AutoCloseable {
             .withExtension("delayms", order.delayMillis())
             .withData("application/json", order.data().getBytes(UTF_8))
             .build();
-    var unused =
+    var _ =
         producer.send(
             new ProducerRecord<>(topic, ShopOrder.SOURCE + "|" + order.id(), event),
             (record, failure) -> {

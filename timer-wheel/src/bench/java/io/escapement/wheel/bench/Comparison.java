@@ -24,12 +24,11 @@ public final class Comparison {
   private static final String OURS = "escapement";
   private static final int[] LIVE = {10_000, 1_000_000};
 
-  /** JMH, Agrona and Netty use Unsafe; newer JDKs warn of it, older ones know no such option. */
+  /** JMH, Agrona and Netty use Unsafe, of which the JDK would warn. */
   private static final List<String> JVM_ARGUMENTS =
       List.of(
           "-Xms2g",
           "-Xmx2g",
-          "-XX:+IgnoreUnrecognizedVMOptions",
           "--sun-misc-unsafe-memory-access=allow",
           "-Dslf4j.internal.verbosity=ERROR");
 

@@ -154,7 +154,7 @@ final class AnswerReader implements AutoCloseable {
   /** Until this request has its answer, all receipts are parsed to find it by its position. */
   void expectAnyKey(Pending request) {
     unidentified.incrementAndGet();
-    var unused = request.answer.thenRun(unidentified::decrementAndGet);
+    var _ = request.answer.thenRun(unidentified::decrementAndGet);
   }
 
   /**

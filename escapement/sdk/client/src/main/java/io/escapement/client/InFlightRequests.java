@@ -67,7 +67,7 @@ final class InFlightRequests {
     }
     // Checked after the wait, because a request that is added during close() gets no answer.
     if (closed) {
-      var unused = giveUp(pending, "this client is closed");
+      var _ = giveUp(pending, "this client is closed");
       requireOpen();
     }
     inFlight.add(pending);
@@ -126,7 +126,7 @@ final class InFlightRequests {
     closed = true;
     List<CompletableFuture<?>> open = new ArrayList<>();
     inFlight.forEach(pending -> open.add(pending.answer));
-    var unused =
+    var _ =
         CompletableFuture.allOf(open.toArray(CompletableFuture[]::new))
             .completeOnTimeout(null, config.deadline().toMillis(), TimeUnit.MILLISECONDS)
             .join();

@@ -153,7 +153,7 @@ final class Pace {
               () -> sendOutOfTurn(queue, request),
               request.sendByNanos - System.nanoTime(),
               TimeUnit.NANOSECONDS);
-      var unused = request.answer.thenRun(() -> limit.cancel(false));
+      var _ = request.answer.thenRun(() -> limit.cancel(false));
     }
   }
 
@@ -275,7 +275,7 @@ final class Pace {
       if (queue.undecidedLimit > 0) {
         queue.undecided.add(request);
         // Answers may be missing for long, and ingest goes on.
-        var unused =
+        var _ =
             executor.schedule(
                 () -> stopAwaiting(request), ANSWER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
       }

@@ -69,7 +69,7 @@ final class RequestSender {
   void add(Pending pending, Runnable answered) {
     keys.add(pending);
     boolean first = order.add(pending);
-    var unused =
+    var _ =
         pending.answer.thenRun(
             () -> {
               answered.run();
@@ -91,13 +91,12 @@ final class RequestSender {
       return;
     }
     if (!answers.isConnected()) {
-      var unused =
-          executor.schedule(() -> begin(pending), CONNECTED_CHECK_MS, TimeUnit.MILLISECONDS);
+      var _ = executor.schedule(() -> begin(pending), CONNECTED_CHECK_MS, TimeUnit.MILLISECONDS);
       return;
     }
     for (String key : pending.request().answerKeys(pending.tenant)) {
       answers.expect(key, pending);
-      var unused = pending.answer.thenRun(() -> answers.forget(key, pending));
+      var _ = pending.answer.thenRun(() -> answers.forget(key, pending));
     }
     if (pending.request().hidesIdentity()) {
       answers.expectAnyKey(pending);
@@ -162,7 +161,7 @@ final class RequestSender {
     pending.sent(at);
     String position = AnswerReader.position(at.topic(), at.partition(), at.offset());
     answers.expectAt(position, pending);
-    var unused = pending.answer.thenRun(() -> answers.forget(position, pending));
+    var _ = pending.answer.thenRun(() -> answers.forget(position, pending));
     if (othersWait) {
       order.changed(pending);
       keys.changed(pending);
@@ -199,7 +198,7 @@ final class RequestSender {
     if (whenFull == WhenFull.WAIT) {
       pace.sendAgain(pending, pause);
     } else {
-      var unused = executor.schedule(() -> send(pending), pause.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = executor.schedule(() -> send(pending), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 

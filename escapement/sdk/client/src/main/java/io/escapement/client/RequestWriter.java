@@ -110,7 +110,7 @@ final class RequestWriter {
       unconfirmed.put(write, System.nanoTime());
     }
     try {
-      var unused =
+      var _ =
           producer.send(
               record(pending),
               (at, error) -> {

@@ -24,10 +24,10 @@ class BlockedCallerTest {
                 ClientConfig.of("127.0.0.1:" + silent.getLocalPort())
                     .withMaxInFlight(1)
                     .withDeadline(DEADLINE))) {
-      var unused = client.submit(request.id("has the permit"));
+      var _ = client.submit(request.id("has the permit"));
       Future<Receipt> submitted = block(() -> client.submit(request).join());
       Future<Receipt> run = block(() -> client.run(request, DEADLINE).join().receipt());
-      var unusedResult = client.cancel(request);
+      var _ = client.cancel(request);
       assertThat(submitted.get()).isEqualTo(new Receipt.Unsent(Receipts.CANCELLED));
       assertThat(run.get()).isEqualTo(new Receipt.Unsent(Receipts.CANCELLED));
     }

@@ -235,7 +235,7 @@ class SendOrderTest {
               one.endIfWithdrawn();
               order.changed(one);
             });
-    var unused = pending.answer.thenRun(() -> order.changed(pending));
+    var _ = pending.answer.thenRun(() -> order.changed(pending));
     if (order.add(pending)) {
       ready.add(pending);
     }

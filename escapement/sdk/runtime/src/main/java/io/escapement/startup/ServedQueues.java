@@ -69,7 +69,7 @@ final class ServedQueues {
     Key key = Key.DISPATCHER_QUEUES;
     QueueFollower follower =
         new QueueFollower(ledger, names, config.isDefault(key) ? null : config.names(key));
-    var unused = follower.get();
+    var _ = follower.get();
     return follower;
   }
 

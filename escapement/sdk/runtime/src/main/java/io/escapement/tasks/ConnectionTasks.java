@@ -54,7 +54,7 @@ final class ConnectionTasks implements Tasks {
             on -> {
               // In the order of replace, so that the two can't deadlock.
               for (RequestKey other : names.besides(names.key())) {
-                var unused = ApplicationCalls.cancel(on, other);
+                var _ = ApplicationCalls.cancel(on, other);
               }
               return ApplicationCalls.cancel(on, names.key());
             }));

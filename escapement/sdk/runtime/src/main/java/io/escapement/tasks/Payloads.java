@@ -132,7 +132,7 @@ final class Payloads<T extends Record> {
   private byte[] withZones(Record task, byte[] usual) {
     try {
       byte[] json = json(task, true);
-      var unused = read(json);
+      var _ = read(json);
       return json;
     } catch (IllegalArgumentException | UnreadablePayloadException e) {
       return usual;

@@ -61,7 +61,7 @@ final class EntityManagers {
   }
 
   private static void release(Object session) {
-    var unused = call(connectionOf(session), "manualDisconnect");
+    var _ = call(connectionOf(session), "manualDisconnect");
   }
 
   private static @Nullable Object connectionOf(Object session) {

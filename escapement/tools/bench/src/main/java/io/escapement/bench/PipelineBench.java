@@ -150,7 +150,7 @@ final class PipelineBench extends BenchCommand {
           "--soak measures only the sides server, single and separate", null);
     }
     if (released != null || sides().contains(PipelineSide.RELEASED)) {
-      var unused = releasedVersion();
+      var _ = releasedVersion();
     }
   }
 

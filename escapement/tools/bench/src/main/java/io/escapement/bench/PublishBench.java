@@ -186,7 +186,7 @@ final class PublishBench extends BenchCommand {
       KafkaProducer<byte[], byte[]> producer = begin();
       for (DueRecord row : batch) {
         RecordJson json = RecordJson.read(row.json());
-        var unused = producer.send(new ProducerRecord<>(json.topic(), json.key(), json.value()));
+        var _ = producer.send(new ProducerRecord<>(json.topic(), json.key(), json.value()));
       }
       producer.commitTransaction();
       if (way == Way.marking) {
@@ -267,7 +267,7 @@ final class PublishBench extends BenchCommand {
       for (; sent < count && !due.isAfter(Instant.now()); sent++, due = due.plus(step)) {
         byte[] key = Long.toString(ChronoUnit.MICROS.between(Instant.EPOCH, due)).getBytes(UTF_8);
         byte[] value = Arrays.copyOf(key, Math.max(DUE_DIGITS, payload.value()));
-        var unused = producer.send(new ProducerRecord<>(topic, key, value));
+        var _ = producer.send(new ProducerRecord<>(topic, key, value));
       }
       producer.commitTransaction();
     }

@@ -92,7 +92,7 @@ final class RequestProducer implements AutoCloseable {
   }
 
   private void send(ProducerRecord<byte[], byte[]> record) {
-    var unused =
+    var _ =
         producer.send(
             record,
             (metadata, error) -> {

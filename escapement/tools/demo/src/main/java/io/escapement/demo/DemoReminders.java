@@ -65,7 +65,7 @@ final class DemoReminders {
               reminder(later, "c", "second", 1_200),
               reminder(later, "a", "first", 800),
               cancellation(later, "b"))) {
-        var unused = producer.send(record);
+        var _ = producer.send(record);
       }
     }
     kafka.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");

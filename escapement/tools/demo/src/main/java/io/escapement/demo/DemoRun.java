@@ -88,7 +88,7 @@ final class DemoRun {
 
   private void send(EscapementClient client, Line line, Answers answers) {
     sent++;
-    var unused =
+    var _ =
         client
             .submit(Request.ofEvent(line.value()))
             .thenAccept(receipt -> answers.add(line.type(), line.location(), receipt));

@@ -39,7 +39,7 @@ class Invoicing {
   long quote(long customer) throws Exception {
     transaction.executeWithoutResult(
         status -> {
-          var unused = invoices.findById(customer);
+          var _ = invoices.findById(customer);
           tasks.schedule(new Quote(customer), id(customer));
         });
     awaitEmptyPool();
@@ -51,7 +51,7 @@ class Invoicing {
 
   @GetMapping("/order")
   String order(long customer) {
-    var unused = invoices.findById(customer);
+    var _ = invoices.findById(customer);
     awaitEmptyPool();
     tasks.schedule(new Quote(customer), id(customer));
     return tasks.find(Quote.class, customer).orElseThrow().id();

@@ -388,7 +388,7 @@ class ListenerRetriesKafkaTest {
         context.getBean(ConcurrentKafkaListenerContainerFactory.class);
     ConcurrentMessageListenerContainer<?, ?> container = factory.createContainer(record.topic());
     container.setBeanName(listener);
-    container.setupMessageListener((MessageListener<?, ?>) unused -> {});
+    container.setupMessageListener((MessageListener<?, ?>) _ -> {});
     container.getContainerProperties().setGroupId(listener);
     CommonErrorHandler handler = context.getBean(CommonErrorHandler.class);
     try {

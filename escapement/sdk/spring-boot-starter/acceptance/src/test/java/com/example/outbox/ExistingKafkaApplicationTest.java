@@ -133,7 +133,7 @@ class ExistingKafkaApplicationTest {
     try (ServerSocketChannel socket = real) {
       assertThat(socket.accept()).isNull();
       // The negative control.
-      try (Admin unused = Admin.create(Map.of("bootstrap.servers", realAddress()));
+      try (Admin _ = Admin.create(Map.of("bootstrap.servers", realAddress()));
           SocketChannel connection = await().until(socket::accept, one -> one != null)) {
         assertThat(connection.isConnected()).isTrue();
       }

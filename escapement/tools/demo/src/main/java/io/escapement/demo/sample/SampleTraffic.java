@@ -73,7 +73,7 @@ public final class SampleTraffic implements AutoCloseable {
         requests.due(Duration.ofNanos(System.nanoTime() - startNanos), fullKinds)) {
       // Ignore the receipt. Only the user causes refusals, as by lowering a budget, and the console
       // shows them.
-      var unused = client.submit(request);
+      var _ = client.submit(request);
     }
   }
 

@@ -47,7 +47,6 @@ final class MessageHandler implements AutoCloseable {
   private final String runId = HexFormat.of().toHexDigits(new Random().nextInt());
   private final AtomicLong messages = new AtomicLong(Reference.NO_MESSAGE);
   private final AtomicLong unauthorized = new AtomicLong();
-  // Platform threads, because before Java 24 a blocked write would pin a virtual thread's carrier.
   private final ExecutorService endlessBodies =
       Executors.newFixedThreadPool(
           MAX_ENDLESS_BODIES, Thread.ofPlatform().daemon().name("stub-endless-", 0).factory());
