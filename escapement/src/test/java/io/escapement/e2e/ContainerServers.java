@@ -9,7 +9,7 @@ import org.testcontainers.postgresql.PostgreSQLContainer;
 final class ContainerServers {
 
   static final String POSTGRES_IMAGE = "postgres:18";
-  static final String KAFKA_IMAGE = "apache/kafka:4.3.1";
+  static final String KAFKA_IMAGE = "apache/kafka:4.4.0";
 
   private static final String NAME = "escapement";
   private static final String USER = "postgres";

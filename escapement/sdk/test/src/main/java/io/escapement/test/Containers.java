@@ -39,7 +39,7 @@ final class Containers {
       // Docker would publish the port, and its superuser, to the whole network.
       postgres.setPortBindings(List.of("127.0.0.1::" + POSTGRES_PORT));
     }
-    KafkaContainer kafka = new KafkaContainer("apache/kafka:4.3.1");
+    KafkaContainer kafka = new KafkaContainer("apache/kafka:4.4.0");
     Startables.deepStart(postgres, kafka).join();
     return Map.of(
         ServerChoice.LEDGER_URL,
