@@ -61,7 +61,7 @@ class ChannelChecksKafkaTest {
       assertThat(KafkaVersionRules.check(cluster.releaseLevel(), 3, true))
           .singleElement()
           .asString()
-          .contains("version 4.3 can drop");
+          .contains("version 4.4 can drop");
     }
   }
 
