@@ -84,7 +84,7 @@ final class OutboxStream implements AutoCloseable {
     thread.setDaemon(true);
   }
 
-  private static Properties settings(
+  static Properties settings(
       RelayConfig config, DatabaseAddress server, StreamConnections connections) {
     Properties p = new Properties();
     p.setProperty("driver." + StreamConnections.PROPERTY, connections.name());
@@ -128,6 +128,8 @@ final class OutboxStream implements AutoCloseable {
     // Heartbeats move idle slots instead.
     p.setProperty("lsn.flush.mode", "connector");
     p.setProperty("status.update.interval.ms", millis(STATUS_INTERVAL));
+    // It would warn whenever the database is idle. SlotMonitor finds a stream that is stuck.
+    p.setProperty("internal.offset.activity.monitor.interval.ms", "0");
   }
 
   private static void engineSettings(RelayConfig config, Properties p) {

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.debezium.config.Configuration;
+import io.debezium.connector.postgresql.PostgresConnectorConfig;
 import io.debezium.connector.postgresql.PostgresConnectorTask;
 import io.debezium.engine.DebeziumEngine;
 import io.debezium.engine.RecordChangeEvent;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.ledger.CountingSockets;
+import io.escapement.ledger.DatabaseAddress;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.Sql;
@@ -21,6 +24,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.awaitility.Awaitility;
@@ -157,6 +161,19 @@ class OutboxStreamPostgresTest {
     }
   }
 
+  /** The warning takes ten minutes, so this asks how Debezium reads the settings. */
+  @Test
+  void debeziumDoesNotWarnOfAnIdleDatabase() {
+    LedgerConfig server = ledger.config();
+    Properties settings =
+        OutboxStream.settings(
+            config(server), DatabaseAddress.of(server), new StreamConnections(server));
+    assertThat(
+            new PostgresConnectorConfig(Configuration.from(settings))
+                .getOffsetActivityMonitorInterval())
+        .isZero();
+  }
+
   /** Debezium reads this catalog when it loads the database's types. */
   private Connection blockTypes() throws SQLException {
     Connection connection = ledger.connection();
@@ -199,18 +216,21 @@ class OutboxStreamPostgresTest {
     return transaction.rows().stream().map(OutboxEntry::id).toList();
   }
 
+  private static RelayConfig config(LedgerConfig server) {
+    return new RelayConfig(
+        server,
+        Map.of("bootstrap.servers", "unused:1"),
+        io.escapement.ledger.TopicNames.standard(),
+        SLOT,
+        RelayTuning.DEFAULT);
+  }
+
   private OutboxStream stream(String parameters) {
     return stream(ledger.config().withUrl(ledger.config().url() + parameters));
   }
 
   private OutboxStream stream(LedgerConfig server) {
-    RelayConfig config =
-        new RelayConfig(
-            server,
-            Map.of("bootstrap.servers", "unused:1"),
-            io.escapement.ledger.TopicNames.standard(),
-            SLOT,
-            RelayTuning.DEFAULT);
+    RelayConfig config = config(server);
     TransactionAssembler assembler = new TransactionAssembler();
     DebeziumEngine.ChangeConsumer<RecordChangeEvent<SourceRecord>> consumer =
         (records, committer) -> {
