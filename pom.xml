@@ -151,6 +151,8 @@
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <!-- For escapement-test. -->
+    <junit5.version>5.14.4</junit5.version>
     <kafka.version>4.4.0</kafka.version>
     <log4j.version>2.26.1</log4j.version>
     <logback.version>1.6.10</logback.version>

@@ -22,14 +22,15 @@
   <!-- Built and tested with the oldest Spring Boot; examples/booking uses it with the newest. -->
   <dependencyManagement>
     <dependencies>
-      <!-- These four keep the versions of the other modules. -->
+      <!-- Applications inherit this API. That of JUnit 6 would not run on an engine of JUnit 5. -->
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
-        <version>${junit.version}</version>
+        <version>${junit5.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- These three keep the versions of the other modules. -->
       <dependency>
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
