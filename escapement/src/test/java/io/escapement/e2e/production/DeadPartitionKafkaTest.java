@@ -211,7 +211,7 @@ class DeadPartitionKafkaTest {
     Config config = installWithOneReplica();
     List<String> earlier = brokers.denials();
     assertThat(new Doctor(config).examine(Set.of(AffectedPart.DISPATCHER)).findings())
-        .anyMatch(finding -> finding.line().startsWith("warning  Kafka: version 4.3 can drop"));
+        .anyMatch(finding -> finding.line().startsWith("warning  Kafka: version 4.4 can drop"));
     assertThat(brokers.denials()).isEqualTo(earlier);
   }
 
