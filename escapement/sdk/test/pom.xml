@@ -22,7 +22,7 @@
   <!-- Built and tested with the oldest Spring Boot; examples/booking uses it with the newest. -->
   <dependencyManagement>
     <dependencies>
-      <!-- Applications inherit this API. That of JUnit 6 would not run on an engine of JUnit 5. -->
+      <!-- Applications inherit the kit's JUnit API, and JUnit 6's API would break those that run JUnit 5. -->
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>

@@ -128,7 +128,8 @@ final class OutboxStream implements AutoCloseable {
     // Heartbeats move idle slots instead.
     p.setProperty("lsn.flush.mode", "connector");
     p.setProperty("status.update.interval.ms", millis(STATUS_INTERVAL));
-    // It would warn whenever the database is idle. SlotMonitor finds a stream that is stuck.
+    // Turns off Debezium's warning that the offset has not moved, which is normal while the
+    // database is idle. SlotMonitor detects a stuck stream instead.
     p.setProperty("internal.offset.activity.monitor.interval.ms", "0");
   }
 

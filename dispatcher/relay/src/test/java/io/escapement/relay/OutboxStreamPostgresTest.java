@@ -161,7 +161,7 @@ class OutboxStreamPostgresTest {
     }
   }
 
-  /** The warning takes ten minutes, so this asks how Debezium reads the settings. */
+  /** Checks the parsed setting, because the warning comes only after ten idle minutes. */
   @Test
   void debeziumDoesNotWarnOfAnIdleDatabase() {
     LedgerConfig server = ledger.config();
