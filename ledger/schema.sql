@@ -4391,7 +4391,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 5e6f58997679abe50d27141874d04f94
+  body c6273827b22d2e6de2f66ab7f526bfa4
 comment Checks and inserts requests that have one source and time of issue, in their order.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)

@@ -75,22 +75,23 @@ language plpgsql set search_path = escapement, pg_temp set plan_cache_mode = for
 as $$
 declare
   r request := p_requests[1];
-  v_names text[];
-  v_kinds kind[]; -- by index in v_names
+  v_kind text; -- the one in f
+  v_allowed text[];
+  -- Both by the request's ord.
+  v_key_hashes bigint[];
+  v_replacement_times timestamptz[];
   v_fault text;
   f record;
 begin
   perform require_source(r.source);
   foreach r in array p_requests loop
-    if array_position(v_names, r.kind) is null then
+    if (r.kind = v_kind) is not true then
       select k, l into f from ledger l left join kind k on k.name = r.kind and not k.retired;
-      if (f.k).name is not null then
+      if (f.k).name is not null and array_position(v_allowed, r.kind) is null then
         perform require_kind('enqueue', r.kind);
+        v_allowed := v_allowed || r.kind;
       end if;
-      v_names := v_names || r.kind;
-      v_kinds := v_kinds || f.k;
-    else
-      f.k := v_kinds[array_position(v_names, r.kind)];
+      v_kind := r.kind;
     end if;
     v_fault := coalesce(tenant_fault(r.tenant), fault_of(r, f.k, f.l, r.issued), case
       when obstacle_of(r, f.k, f.l, r.issued) = 'oversize'
@@ -101,15 +102,19 @@ begin
         concat('request ', quote_nullable(r.event_id), ': ') end, v_fault) using errcode = '22023';
     elsif (f.k).topics is not null then
       perform require_topic(r.kind, r.content_type, r.value);
+      v_key_hashes[r.ord] := record_key_of(r.tenant, r.kind, r.content_type, r.value);
+    end if;
+    if (f.k).key_mode is not null then
+      v_key_hashes[r.ord] := coalesce(enqueued_key_hash(f.k, r.subject), v_key_hashes[r.ord]);
+      v_replacement_times[r.ord] := case when (f.k).key_mode = 'REPLACE' then replacement_time() end;
     end if;
   end loop;
   insert into enqueued (source, event_id, tenant, kind, subject, due_at, expires_at, max_attempts,
     content_type, value, traceparent, baggage, key_hash, enqueued_at)
   select source, event_id, tenant, kind, subject, from_micros(due), from_micros(expires),
-         max_attempts, content_type, value, traceparent, baggage, coalesce(enqueued_key_hash(k, subject),
-           case when (k).topics is not null then record_key_of(tenant, kind, content_type, value) end),
-         case when (k).key_mode = 'REPLACE' then replacement_time() else clock_timestamp() end
-  from unnest(p_requests), lateral (select v_kinds[array_position(v_names, kind)]) n(k);
+         max_attempts, content_type, value, traceparent, baggage, v_key_hashes[ord],
+         coalesce(v_replacement_times[ord], clock_timestamp())
+  from unnest(p_requests);
 end $$;
 
 -- Requests work in the caller's transaction. After a commit, ingest decides the request like a
