@@ -1,9 +1,14 @@
 package io.escapement.test;
 
+import static io.escapement.test.KafkaBeans.configs;
+import static io.escapement.test.KafkaBeans.field;
+import static io.escapement.test.KafkaBeans.fieldValues;
+import static io.escapement.test.KafkaBeans.hidesSettings;
+import static io.escapement.test.KafkaBeans.settings;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,7 +16,6 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.producer.Producer;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.kafka.config.AbstractKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaStreamsConfiguration;
@@ -33,6 +37,7 @@ import org.springframework.kafka.requestreply.ReplyingKafkaTemplate;
  */
 final class KafkaRedirect implements BeanPostProcessor {
 
+  private static final System.Logger LOG = System.getLogger(KafkaRedirect.class.getName());
   private static final String BROKERS = "bootstrap.servers";
   private static final String RESET = "auto.offset.reset";
   private static final Pattern SECURITY =
@@ -44,6 +49,7 @@ final class KafkaRedirect implements BeanPostProcessor {
   /** The addresses in the beans of a {@code @TestConfiguration}. */
   private final Set<String> ofTestBeans = ConcurrentHashMap.newKeySet();
 
+  private final Set<Object> searched = ConcurrentHashMap.newKeySet();
   private final ConsumerPositions positions = new ConsumerPositions();
   private final Set<DefaultKafkaProducerFactory<?, ?>> producers = ConcurrentHashMap.newKeySet();
 
@@ -160,6 +166,10 @@ final class KafkaRedirect implements BeanPostProcessor {
 
   private void redirectFactory(
       Object factory, String name, Consumer<String> remove, Consumer<Map<String, Object>> put) {
+    if (hidesSettings(factory)) {
+      redirectFields(factory, name);
+      return;
+    }
     if (isReal(settings(factory).get(BROKERS), name)
         && factory instanceof KafkaResourceFactory switchable) {
       // A supplier has precedence over the setting.
@@ -168,13 +178,44 @@ final class KafkaRedirect implements BeanPostProcessor {
     }
     change(settings(factory), name, remove, put);
     Object brokers = settings(factory).get(BROKERS);
+    refuseIfReal(brokers, name);
+    if (properties.isEscapements(brokers)) {
+      watch(factory);
+    }
+  }
+
+  /**
+   * For a factory that hides its settings. Finding nothing in its fields is no failure, because it
+   * may be a mock, or read a property that is replaced.
+   */
+  private void redirectFields(Object factory, String name) {
+    if (!searched.add(factory)) {
+      return;
+    }
+    boolean found = false;
+    for (Object value : fieldValues(factory)) {
+      if (value instanceof ProducerFactory || value instanceof ConsumerFactory) {
+        redirect(value, name);
+        found = true;
+      } else if (value instanceof Map<?, ?> settings
+          && new HashMap<>(settings).get(BROKERS) instanceof Object brokers) {
+        refuseIfReal(brokers, name);
+        found = true;
+      }
+    }
+    if (!found && !connections.isOfTheTest(name)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the Kafka factory of the bean '%s' does not tell its brokers, and may connect to real ones; unless it is a mock, implement its getConfigurationProperties"
+              .formatted(name));
+    }
+  }
+
+  private void refuseIfReal(@Nullable Object brokers, String name) {
     if (isReal(brokers, name)) {
       throw new IllegalStateException(
           "the bean '%s' would connect to the Kafka at %s, and the test can't change that; take its brokers from %s"
               .formatted(name, brokers, BrokerProperties.BROKERS));
-    }
-    if (properties.isEscapements(brokers)) {
-      watch(factory);
     }
   }
 
@@ -216,29 +257,5 @@ final class KafkaRedirect implements BeanPostProcessor {
 
   private String testBrokers() {
     return String.join(",", BrokerProperties.addresses(connections.brokers()));
-  }
-
-  /** Empty if it does not tell. */
-  private static Map<String, Object> settings(@Nullable Object factory) {
-    try {
-      return switch (factory) {
-        case ConsumerFactory<?, ?> consumers -> consumers.getConfigurationProperties();
-        case ProducerFactory<?, ?> producers -> producers.getConfigurationProperties();
-        case KafkaAdmin admin -> admin.getConfigurationProperties();
-        case null, default -> Map.of();
-      };
-    } catch (UnsupportedOperationException hidden) {
-      return Map.of();
-    }
-  }
-
-  @SuppressWarnings("unchecked") // Its keys are texts.
-  private static Map<Object, Object> configs(Object owner) {
-    return (Map<Object, Object>) Objects.requireNonNull(field(owner, "configs"));
-  }
-
-  /** Spring has no getter or setter for it. */
-  private static @Nullable Object field(Object owner, String name) {
-    return new DirectFieldAccessor(owner).getPropertyValue(name);
   }
 }

@@ -38,12 +38,12 @@ import org.springframework.kafka.requestreply.ReplyingKafkaTemplate;
 /** No client is created, so the addresses are only texts. */
 class ReplacedServersTest {
 
-  private static final String REAL = "real.invalid:1";
-  private static final String KIT = "kit.invalid:2";
+  static final String REAL = "real.invalid:1";
+  static final String KIT = "kit.invalid:2";
   private static final String OWN = "own.invalid:3";
-  private static final String BROKERS = "bootstrap.servers";
+  static final String BROKERS = "bootstrap.servers";
   private static final String PROTOCOL = "security.protocol";
-  private static final Map<String, Object> IN_CODE =
+  static final Map<String, Object> IN_CODE =
       Map.of(BROKERS, REAL, PROTOCOL, "SASL_SSL", "sasl.jaas.config", "secret");
   private static final Map<String, Object> SECURE =
       Map.of("spring.kafka." + PROTOCOL, "SSL", "spring.kafka.bootstrap-servers", REAL);
@@ -175,18 +175,6 @@ class ReplacedServersTest {
   }
 
   @Test
-  void aFactoryThatCannotBeChangedFailsTheStart() {
-    application(Map.of())
-        .withBean("fixed", ProducerFactory.class, () -> answering(ProducerFactory.class, IN_CODE))
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .rootCause()
-                    .hasMessageContainingAll("'fixed'", REAL, "spring.kafka.bootstrap-servers"));
-  }
-
-  @Test
   void theApplicationsConnectionDetailsGiveWay() {
     application(Map.of())
         .withPropertyValues("spring.datasource.url=jdbc:kit")
@@ -266,7 +254,7 @@ class ReplacedServersTest {
             });
   }
 
-  private static ApplicationContextRunner application(Map<String, Object> properties) {
+  static ApplicationContextRunner application(Map<String, Object> properties) {
     return replaced(plain(new MapPropertySource("real", properties)), true);
   }
 
@@ -316,7 +304,7 @@ class ReplacedServersTest {
   }
 
   /** Its getters all give one answer, and it ignores all other calls. */
-  private static <T> T answering(Class<T> type, Object answer) {
+  static <T> T answering(Class<T> type, Object answer) {
     return type.cast(
         Proxy.newProxyInstance(
             type.getClassLoader(),
