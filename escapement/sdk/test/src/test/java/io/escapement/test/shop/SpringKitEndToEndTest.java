@@ -69,9 +69,6 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.PropertySource;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
-import org.springframework.kafka.core.KafkaTemplate;
-import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestContextManager;
@@ -585,76 +582,7 @@ class SpringKitEndToEndTest {
     }
 
     @Nested
-    class WithAListener {
-
-      @Autowired KafkaTemplate<String, String> template;
-      @Autowired Inbox inbox;
-      @Autowired KafkaListenerEndpointRegistry registry;
-
-      @BeforeEach
-      void theListenerHasJoined() {
-        MessageListenerContainer container = registry.getListenerContainer("inbox");
-        await().until(() -> !container.getAssignedPartitions().isEmpty());
-        escapement.advance(ZERO);
-        inbox.received.clear();
-      }
-
-      @Test
-      void advanceRunsTheRetriesOfWhatWasJustSent() {
-        send("bad 1", "good", "bad 2");
-        assertThat(escapement.failedTasksAfter(ofHours(1))).hasSize(2);
-        assertThat(inbox.received)
-            .containsExactlyInAnyOrder("bad 1", "good", "bad 2", "bad 1", "bad 2");
-      }
-
-      @Test
-      void theEndOfATestWaitsForTheListenerAndDeletesItsRetry(TestInfo test) throws Exception {
-        TestContextManager spring = new TestContextManager(getClass());
-        Method method = test.getTestMethod().orElseThrow();
-        spring.beforeTestMethod(this, method);
-        send("bad");
-        spring.afterTestMethod(this, method, null);
-
-        assertThat(inbox.received).containsExactly("bad");
-        assertThat(escapement.failedTasksAfter(ofHours(1))).isEmpty();
-      }
-
-      /** As for a new group, which reads the records of all earlier tests. */
-      @Test
-      void anEarlierRecordDoesNotFailATest(TestInfo test) throws Exception {
-        send("bad");
-        new TestContextManager(getClass())
-            .beforeTestMethod(this, test.getTestMethod().orElseThrow());
-        escapement.advance(ofHours(1));
-        assertThat(inbox.received).containsExactly("bad");
-      }
-
-      @Test
-      void advanceGoesOnWithoutAListenerThatIsPausedOrBlocks() {
-        MessageListenerContainer container = registry.getListenerContainer("inbox");
-        container.pause();
-        await().until(container::isContainerPaused);
-        send("held");
-        escapement.advance(ZERO);
-        assertThat(inbox.received).isEmpty();
-        container.resume();
-        escapement.advance(ZERO);
-        assertThat(inbox.received).containsExactly("held");
-
-        send("blocks");
-        escapement.advance(ZERO);
-        assertThat(inbox.received).containsExactly("held");
-        inbox.gate.release();
-        await().until(() -> inbox.received.contains("blocks"));
-      }
-
-      @SuppressWarnings("FutureReturnValueIgnored") // Tests often don't wait for the broker.
-      private void send(String... values) {
-        for (String value : values) {
-          template.send(Inbox.TOPIC, value);
-        }
-      }
-    }
+    class WithAListener extends ListenerCases {}
 
     /** The script of the first context has defined it. */
     @Test
