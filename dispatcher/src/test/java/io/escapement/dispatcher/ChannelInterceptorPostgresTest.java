@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.escapement.api.Call;
 import io.escapement.api.Channel;
+import io.escapement.api.QueryResult;
 import io.escapement.api.SendResult;
 import io.escapement.api.Snooze;
 import io.escapement.api.TaskInterceptor;
 import io.escapement.dispatcher.limits.Outages;
+import io.escapement.ledger.ChannelDefinition;
 import io.escapement.ledger.TestOperator;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Interceptors around the calls of a provider that can't tell a repeated call from a new one. */
 @Tag("long")
 class ChannelInterceptorPostgresTest {
+
+  private static final ScopedValue<String> TENANT = ScopedValue.newInstance();
 
   @AutoClose private final DispatcherFixture f;
   private final List<String> called = new CopyOnWriteArrayList<>();
@@ -80,8 +85,33 @@ class ChannelInterceptorPostgresTest {
     assertThat(called).isEmpty();
   }
 
+  /** A refused query must not count as a refused call, after which the call would be repeated. */
+  @Test
+  void aQueryIsInterceptedAndAFailureBeforeItLeavesTheOutcomeUnknown() {
+    AtomicInteger attempts = new AtomicInteger();
+    start(
+        TestOperator.queryable("bank", ChannelFixture.TIMEOUT, Duration.ZERO),
+        (task, attempt) -> {
+          if (attempts.incrementAndGet() == 2) {
+            throw new IllegalStateException("the tenants can't be read");
+          }
+          ScopedValue.where(TENANT, "acme")
+              .call(
+                  () -> {
+                    attempt.proceed();
+                    return null;
+                  });
+        });
+    run("lost", "IO_ERROR", "QUERY_FAILED", "QUERY_FOUND");
+    assertThat(called).containsExactly("lost", "query as acme");
+  }
+
   private Dispatcher start(Duration timeout, TaskInterceptor interceptor) {
-    f.operator.defineChannel(TestOperator.opaque("bank", timeout), "test");
+    return start(TestOperator.opaque("bank", timeout), interceptor);
+  }
+
+  private Dispatcher start(ChannelDefinition channel, TaskInterceptor interceptor) {
+    f.operator.defineChannel(channel, "test");
     f.operator.defineKind(ChannelFixture.kind("bank"), "test");
     f.options = new DispatcherOptions(List.of(interceptor), Map.of(), List::of);
     Channel bank =
@@ -98,6 +128,17 @@ class ChannelInterceptorPostgresTest {
               throw new IOException("connection reset");
             }
             return new SendResult.Accepted(null);
+          }
+
+          @Override
+          public boolean canQuery() {
+            return true;
+          }
+
+          @Override
+          public QueryResult query(Call call) {
+            called.add("query as " + TENANT.orElse("nobody"));
+            return new QueryResult.Found(null);
           }
         };
     return f.start(

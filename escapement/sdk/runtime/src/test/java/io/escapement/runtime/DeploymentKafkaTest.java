@@ -137,6 +137,23 @@ class DeploymentKafkaTest {
     }
   }
 
+  /** The ledger hides the kind's queue from such a login, as if the kind had left it. */
+  @Test
+  void anInstanceWhoseOnlyKindIsRevokedStartsAndRunsItAfterAGrant() {
+    @TaskKind(value = "invoice.void", queue = "voids")
+    record Cancel(int id) {}
+    shop.kind(Cancel.class).declare(connection);
+    schedule(new Cancel(1));
+    db.execute("select escapement.revoke_kind('deployed_shop', 'invoice.void')");
+    List<TaskHandler> handlers = List.of(shop.handler(Cancel.class, (task, on) -> ran.add(task)));
+
+    try (Dispatcher dispatcher = DispatcherStarter.start(config, handlers, List.of())) {
+      await().until(() -> dispatcher.stats().troubles().containsKey("not_granted"));
+      db.execute("select escapement.grant_kind('deployed_shop', 'invoice.void')");
+      await().until(() -> ran.equals(List.of(new Cancel(1))));
+    }
+  }
+
   @Test
   void aRenamedKindRunsTheTasksOfItsFormerNamesInTheirQueuesWithItsSettings() {
     @TaskKind(value = "reminder.send", queue = "reminders")

@@ -89,6 +89,18 @@ class SchedulesPostgresTest {
   }
 
   @Test
+  void aScheduleThatNamesNoTenantHasThatOfTheResolver() {
+    Schedules ofAcme =
+        JdbcTasks.builder("shop").tenantResolver(() -> "acme").build().schedules(connection);
+    ofAcme.define("resolved", new Report(1), cron("@yearly"));
+    ofAcme.define("named", new Report(2), cron("@yearly").tenant("globex"));
+    assertThat(
+            db.column(
+                "select tenant from escapement.schedules where name in ('named', 'resolved') order by name"))
+        .containsExactly("globex", "acme");
+  }
+
+  @Test
   void aPreviewShowsTheTimesOrTheMistake() {
     Recurrence nightly = cron("30 2 * * *").zone("Europe/Berlin");
     assertThat(schedules.preview(nightly, Instant.parse("2027-03-28T01:10:00Z"), 2))
