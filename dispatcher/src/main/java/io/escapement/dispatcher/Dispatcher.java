@@ -155,12 +155,7 @@ public final class Dispatcher implements AutoCloseable {
             nanoClock);
     this.renewer = new Renewer(ledger, pool, counters, nanoClock);
     this.throttle =
-        new Throttle(
-            config.limitsWith(channels.names()),
-            channels.names(),
-            breakers,
-            nanoClock.getAsLong(),
-            nanoClock);
+        new Throttle(config.limits(), channels.names(), breakers, nanoClock.getAsLong(), nanoClock);
     QueueDriver.Shared shared =
         new QueueDriver.Shared(
             ledger,
@@ -175,6 +170,7 @@ public final class Dispatcher implements AutoCloseable {
             counters);
     this.queueDrivers = new QueueDrivers(config, process, shared, hints, loops, meters, nanoClock);
     this.drivers = queueDrivers.all();
+    limitChannels();
     if (publishes) {
       serveKafkaChannels();
     }
@@ -257,6 +253,7 @@ public final class Dispatcher implements AutoCloseable {
       LOG.info("also serving the queues {}", further);
       queues.addAll(further);
       ledger.resize(Math.max(config.ledger().poolSize(), config.connectionsFor(queues.size())));
+      limitChannels();
       queueDrivers.add(further);
     }
     if (kafka.discover(queues)) {
@@ -267,10 +264,19 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void serveKafkaChannels() {
-    Set<String> names = kafka.names();
     kafka.start(loops);
-    names.forEach(name -> throttle.serve(name, config.kafkaLimit(name, names.size())));
-    servedChannels.addAll(names);
+    limitChannels();
+    servedChannels.addAll(kafka.names());
+  }
+
+  /** Default limits depend on the numbers of queues and channels, which can both grow. */
+  private void limitChannels() {
+    Set<String> external = channels.names();
+    external.forEach(
+        name -> throttle.serve(name, config.callLimit(name, external.size(), queues.size())));
+    Set<String> ofKafka = kafka.names();
+    ofKafka.forEach(
+        name -> throttle.serve(name, config.kafkaLimit(name, ofKafka.size(), queues.size())));
   }
 
   private void promoted(String queue, List<Horizon.Entry> tasks) {

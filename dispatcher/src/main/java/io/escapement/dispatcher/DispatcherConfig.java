@@ -8,10 +8,8 @@ import io.escapement.dispatcher.limits.Outages;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * The settings of a dispatcher.
@@ -108,20 +106,17 @@ public record DispatcherConfig(
     return new TaskFinder.Settings(discovery, knownLimit, horizon, sweep, claimBatch);
   }
 
-  /** The limits, with one for each external channel. */
-  LaneLimits limitsWith(Set<String> externalChannels) {
-    Map<String, LaneLimit> channels = new HashMap<>(limits.channels());
-    int calls = Math.min(MAX_CALLS, concurrency / queues.size() / 2);
-    int share = calls / Math.max(1, externalChannels.size());
-    for (String name : externalChannels) {
-      channels.putIfAbsent(name, LaneLimit.ofConcurrency(Math.max(1, share)));
-    }
-    return new LaneLimits(limits.kinds(), channels);
+  /** External channels without a configured limit share half of a queue's concurrency. */
+  LaneLimit callLimit(String channel, int externalChannels, int queueCount) {
+    return limitOr(channel, Math.min(MAX_CALLS, concurrency / queueCount / 2) / externalChannels);
   }
 
-  /** Kafka channels without a configured limit share half of a queue's concurrency. */
-  LaneLimit kafkaLimit(String channel, int kafkaChannels) {
-    int share = concurrency / queues.size() / 2 / kafkaChannels;
+  /** So do Kafka channels, among themselves. */
+  LaneLimit kafkaLimit(String channel, int kafkaChannels, int queueCount) {
+    return limitOr(channel, concurrency / queueCount / 2 / kafkaChannels);
+  }
+
+  private LaneLimit limitOr(String channel, int share) {
     return limits.channels().getOrDefault(channel, LaneLimit.ofConcurrency(Math.max(1, share)));
   }
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.api.Call;
 import io.escapement.api.Channel;
 import io.escapement.api.SendResult;
+import io.escapement.api.TaskHandler;
 import io.escapement.ledger.TestOperator;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,7 +29,7 @@ class AddedQueuePostgresTest {
   }
 
   @Test
-  void theFirstQueueGivesHalfOfTheConcurrencyToASecond() {
+  void theFirstQueueKeepsHalfOfTheConcurrencyAndCallsTakeHalfOfThat() {
     f.operator.defineChannel(TestOperator.opaque("bank", ChannelFixture.TIMEOUT), "test");
     f.operator.defineKind(ChannelFixture.kind("bank"), "test");
     f.options = new DispatcherOptions(List.of(), Map.of(), () -> List.of("second"));
@@ -45,18 +46,31 @@ class AddedQueuePostgresTest {
             return new SendResult.Accepted(null);
           }
         };
+    TaskHandler slow =
+        DispatcherFixture.handler(
+            task -> {
+              answer.await();
+              return null;
+            });
     Dispatcher dispatcher =
-        f.start(DispatcherFixture.sized(f.config(), 1_000, 8, 2), new Channels(List.of(bank)));
-    await().until(() -> dispatcher.report().queues().contains("second"));
+        f.start(
+            DispatcherFixture.sized(f.config(), 1_000, 8, 8), new Channels(List.of(bank)), slow);
+    await().until(() -> dispatcher.stats().slots() == 2 * DispatcherFixture.SLOTS);
 
     try {
-      f.submit(20, i -> request("charge" + i).kind("bank"));
-      String claimed = "select count(*) from escapement.task where state = 'CLAIMED'";
-      // They are due at once, so the first claim takes as many as it may.
-      assertThat(await().until(() -> f.db.number(claimed), count -> count >= 4)).isEqualTo(4);
+      f.submit(10, i -> request("call" + i).kind("bank"));
+      assertThat(firstClaim("bank")).isEqualTo(2);
+      f.submit(10, i -> request("work" + i));
+      assertThat(firstClaim("work")).isEqualTo(2);
     } finally {
       answer.countDown();
     }
     f.awaitState("DONE", 20);
+  }
+
+  /** Tasks that are due at once are claimed together, as many as there is room for. */
+  private long firstClaim(String kind) {
+    String claimed = "select count(*) from escapement.task where state = 'CLAIMED' and kind = '%s'";
+    return await().until(() -> f.db.number(claimed.formatted(kind)), count -> count >= 2);
   }
 }

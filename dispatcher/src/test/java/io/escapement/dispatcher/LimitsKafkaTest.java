@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -58,9 +57,7 @@ class LimitsKafkaTest {
   @Test
   void theExternalChannelsOfAProcessShare256Calls() {
     DispatcherConfig large = DispatcherFixture.with(fixture.config(), Map.of("concurrency", 2_000));
-    assertThat(large.limitsWith(Set.of("mail", "sms")).channels())
-        .isEqualTo(
-            Map.of("mail", LaneLimit.ofConcurrency(128), "sms", LaneLimit.ofConcurrency(128)));
+    assertThat(large.callLimit("mail", 2, 1)).isEqualTo(LaneLimit.ofConcurrency(128));
   }
 
   @Test

@@ -56,7 +56,8 @@ public final class Throttle {
     }
 
     int room() {
-      return (int) Math.min(limit.concurrency() - running, tokens);
+      // More may be running than a lowered limit allows.
+      return (int) Math.min(Math.max(0, limit.concurrency() - running), tokens);
     }
 
     /** Until there is a token; {@link Long#MAX_VALUE} if a permit must be released first. */

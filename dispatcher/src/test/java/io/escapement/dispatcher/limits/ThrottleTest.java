@@ -42,6 +42,16 @@ class ThrottleTest {
   }
 
   @Test
+  void aChannelAboveItsLoweredLimitTakesNoRoomFromHandlers() {
+    Throttle throttle = throttle(Map.of(), Map.of("smtp", LaneLimit.ofConcurrency(3)));
+    for (int i = 0; i < 3; i++) {
+      taken(throttle, MAIL);
+    }
+    throttle.serve("smtp", LaneLimit.ofConcurrency(1));
+    assertThat(throttle.room(9, 2, 0).tasks()).isEqualTo(2);
+  }
+
+  @Test
   void aTaskThatOneLimitRefusesUsesNothingOfTheOther() {
     Throttle throttle =
         throttle(
