@@ -70,7 +70,9 @@ class AddedQueuePostgresTest {
 
   /** Tasks that are due at once are claimed together, as many as there is room for. */
   private long firstClaim(String kind) {
-    String claimed = "select count(*) from escapement.task where state = 'CLAIMED' and kind = '%s'";
-    return await().until(() -> f.db.number(claimed.formatted(kind)), count -> count >= 2);
+    String claimed =
+        "select count(*) from escapement.task where state = 'CLAIMED' and kind = '%s'"
+            .formatted(kind);
+    return await().until(() -> f.db.number(claimed), count -> count >= 2);
   }
 }
