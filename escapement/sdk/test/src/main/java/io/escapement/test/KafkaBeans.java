@@ -54,7 +54,8 @@ final class KafkaBeans {
     ReflectionUtils.doWithFields(
         owner.getClass(),
         field -> {
-          if (field.trySetAccessible() && field.get(owner) instanceof Object value) {
+          Object value = field.trySetAccessible() ? field.get(owner) : null;
+          if (value != null) {
             values.add(value);
           }
         });

@@ -197,9 +197,9 @@ final class KafkaRedirect implements BeanPostProcessor {
       if (value instanceof ProducerFactory || value instanceof ConsumerFactory) {
         redirect(value, name);
         found = true;
-      } else if (value instanceof Map<?, ?> settings
-          && new HashMap<>(settings).get(BROKERS) instanceof Object brokers) {
-        refuseIfReal(brokers, name);
+      } else if (value instanceof Map<?, ?> map
+          && map.keySet().stream().anyMatch(BROKERS::equals)) {
+        refuseIfReal(map.get(BROKERS), name);
         found = true;
       }
     }
