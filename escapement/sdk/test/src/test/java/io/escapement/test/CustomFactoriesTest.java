@@ -71,7 +71,7 @@ class CustomFactoriesTest {
   @Test
   void theFactoryInsideAWrapperGetsTheKitsBroker() {
     ProducerFactory<Object, Object> inner = new DefaultKafkaProducerFactory<>(IN_CODE);
-    with(inner::createProducer).run(context -> assertThat(context).hasNotFailed());
+    with(() -> inner.createProducer("shop-")).run(context -> assertThat(context).hasNotFailed());
     assertThat(inner.getConfigurationProperties()).isEqualTo(Map.of(BROKERS, KIT));
     assertThat(warnings).isEmpty();
   }
