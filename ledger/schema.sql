@@ -327,6 +327,9 @@ type escapement.worker_task as (
   timeout_seconds double precision
 )
 
+sequence escapement.awaited_at as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1
+comment When somebody last waited for the end of a task, in microseconds since 1970.
+
 sequence escapement.dispatch_limit_id_seq as integer increment 1 minvalue 1 maxvalue 2147483647 start 1 cache 1 owned by escapement.dispatch_limit.id
 
 sequence escapement.enqueued_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.enqueued.id
@@ -334,6 +337,9 @@ sequence escapement.enqueued_id_seq as bigint increment 1 minvalue 1 maxvalue 92
 sequence escapement.key_cursor_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.key_cursor.id
 
 sequence escapement.key_position as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1
+
+sequence escapement.next_wake_up as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1
+comment The state of the rate limit for waking ingest: a time, in microseconds since 1970.
 
 sequence escapement.operator_action_id_seq as bigint increment 1 minvalue 1 maxvalue 9223372036854775807 start 1 cache 1 owned by escapement.operator_action.id
 
@@ -729,7 +735,8 @@ table escapement.ledger (
   max_tenants integer not null default 10000,
   action_retention interval not null default '30 days'::interval,
   last_format1_task bigint,
-  clock_ahead interval not null default '00:00:00'::interval
+  clock_ahead interval not null default '00:00:00'::interval,
+  kafka boolean not null default true
 )
 constraint actions_outlive_replays CHECK ((action_retention >= replay_window))
 constraint ledger_default_tenant_bytes_check CHECK ((default_tenant_bytes >= 0))
@@ -805,6 +812,7 @@ table escapement.outbox (
 ) with (autovacuum_vacuum_cost_delay=0, autovacuum_vacuum_scale_factor=0.02)
 constraint outbox_pkey PRIMARY KEY (id)
 CREATE UNIQUE INDEX outbox_pkey ON escapement.outbox USING btree (id)
+CREATE TRIGGER writer BEFORE INSERT ON escapement.outbox FOR EACH ROW EXECUTE FUNCTION escapement.write_outbox()
 grant select to escapement_relay
 comment Events for Kafka, in the order of their commits. The relay reads them from the log.
 comment id: the unique id
@@ -1171,6 +1179,14 @@ table escapement.topic_grant (
 constraint topic_grant_pkey PRIMARY KEY (login, kind)
 CREATE UNIQUE INDEX topic_grant_pkey ON escapement.topic_grant USING btree (login, kind)
 comment The logins that may publish only to some topics of a Kafka channel.
+
+table escapement.wake_up (
+  unused boolean
+)
+not permanent
+constraint at_commit TRIGGER DEFERRABLE INITIALLY DEFERRED
+CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON escapement.wake_up DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION escapement.send_at_commit()
+comment Always empty. A row that is inserted and deleted makes a trigger send wake-ups at the commit.
 
 table escapement.worker_cursor (
   workers uuid not null,
@@ -2953,7 +2969,8 @@ view escapement.settings (
   replay_window_millis bigint,
   max_payload_bytes integer,
   publishes boolean,
-  has_decided boolean
+  has_decided boolean,
+  kafka boolean
 ) as
  SELECT id AS ledger_id,
     ((EXTRACT(epoch FROM replay_window) * (1000)::numeric))::bigint AS replay_window_millis,
@@ -2963,7 +2980,8 @@ view escapement.settings (
           WHERE ((key_mode IS NOT NULL) AND (topics IS NOT NULL)))) AS publishes,
     (( SELECT is_called
            FROM task_id) OR (EXISTS ( SELECT
-           FROM ingest_position))) AS has_decided
+           FROM ingest_position))) AS has_decided,
+    kafka
    FROM ledger;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -2976,6 +2994,7 @@ comment replay_window_millis: how long a repeated request is recognised
 comment max_payload_bytes: the limit for one payload
 comment publishes: whether a Kafka channel is defined
 comment has_decided: whether a request or a command was ever decided
+comment kafka: whether events are written for the relay
 
 view escapement.task_counts (
   state escapement.task_state,
@@ -3302,6 +3321,15 @@ function escapement.add_retry(p_intent bigint)
 comment Assigns a new task id to a failed request. The new task keeps the idempotency key, unless the
 provider has rejected the call and would only repeat that answer. The new key depends on nothing
 that a restore changes.
+
+function escapement.add_wake_up(p_line text, p_short text)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 00b61c177151a251da2c10ed1a5af168
+comment Adds a wake-up to this transaction. If it has many already, p_short is added instead.
 
 function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false, p_baggage text[] DEFAULT NULL::text[])
   returns TABLE(decision text, reason text)
@@ -4354,6 +4382,12 @@ function escapement.enabled_channels(p_channels text[], p_tenant text, p_subject
   body ea739a56aafb5459d41c7dc912c3b0b6
 comment The channels of a notification: those of the kind that the recipient has switched on.
 
+function escapement.end_token(p_source text, p_id text)
+  returns text
+  language sql, stable, parallel unsafe
+  RETURN "left"(encode(sha256(convert_to(((p_source || ' '::text) || p_id), 'UTF8'::name)), 'hex'::text), 8)
+comment Stands for a request in a wake-up, which any login can read. Waiters compute it themselves.
+
 function escapement.ended_before(i escapement.intent, p_before timestamp with time zone)
   returns TABLE(ended boolean)
   language sql, stable, parallel unsafe
@@ -4361,6 +4395,12 @@ function escapement.ended_before(i escapement.intent, p_before timestamp with ti
 comment Whether a request's tasks have all ended before p_before, and no repetition or retry is undecided.
 A task ends with its last attempt, or with a cancellation in the audit log. A failed record stays
 until somebody acts.
+
+function escapement.ends_are_awaited()
+  returns boolean
+  language sql, volatile, parallel unsafe
+  RETURN (abs(((date_part('epoch'::text, clock_timestamp()) * ('1000000'::numeric)::double precision) - (pg_sequence_last_value('escapement.awaited_at'::regclass))::double precision)) < ('2000000'::numeric)::double precision)
+comment Whether somebody has called internal_poll_result() in the last two seconds.
 
 function escapement.enqueue(p_source text, p_id text, p_kind text, p_value text, p_tenant text, p_due timestamp with time zone DEFAULT NULL::timestamp with time zone, p_subject text DEFAULT NULL::text, p_expires timestamp with time zone DEFAULT NULL::timestamp with time zone, p_max_attempts integer DEFAULT NULL::integer, p_content_type text DEFAULT 'application/json'::text, p_traceparent text DEFAULT NULL::text, p_baggage text DEFAULT NULL::text)
   returns void
@@ -4391,7 +4431,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c6273827b22d2e6de2f66ab7f526bfa4
+  body ab4e2b8a51f47df66207723e3769495b
 comment Checks and inserts requests that have one source and time of issue, in their order.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
@@ -4975,6 +5015,18 @@ comment The accepted requests with a source and id. A kind with the routing PREF
 recipient, and p_source may also be the recipient's namespace. With p_tenant, only that tenant's
 requests are returned.
 
+function escapement.internal_admit_requests(p_xact bigint)
+  returns bigint[]
+  language plpgsql, volatile, parallel unsafe, security definer
+  set lock_timeout=5ms
+  set search_path=escapement, pg_temp
+  body fefa1aab1ad8c5bc22e62f963f98072e
+grant execute to escapement_dispatcher
+comment Decides a few requests that were enqueued in the transaction p_xact or later, so that the caller can
+claim their tasks in the same transaction. Returns those tasks. Call it before anything else in that
+transaction, and commit soon: other admissions wait for it. It leaves the requests to ingest if it
+would have to wait for a lock, and after any error, which ingest then reports.
+
 function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text, p_topic text DEFAULT NULL::text, p_subject text DEFAULT NULL::text)
   returns bigint
   language sql, volatile, parallel unsafe, security definer
@@ -5269,6 +5321,15 @@ grant execute to escapement_dispatcher
 comment Stores when the transactions of running handlers began, so that old_transactions() can name their
 tasks. Dispatchers call it for slow handlers only, on another connection. It skips locked tasks.
 
+function escapement.internal_poll_result(p_source text, p_id text, p_kind text, p_wait interval DEFAULT NULL::interval)
+  returns TABLE(state text, result bytea, failure text)
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 17263fa44b5ef5dad04d00a1a71fbc25
+grant execute to escapement_app
+grant execute to escapement_operator
+comment task_result() for a caller that waits and listens. For the next two seconds, ended tasks cause wake-ups.
+
 function escapement.internal_read_records_ahead(p_topic_id uuid, p_partition integer, p_offset bigint[], p_source text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_cancels boolean[])
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5458,6 +5519,18 @@ A known request "differs" unless it has the same kind, tenant, subject and bytes
 returned. If any request differs, the call enqueues nothing. Other bytes may still be the same data. If the
 caller finds that, it repeats the call with the returned data in p_same.
 
+function escapement.internal_send_wake_ups(p_lines text)
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 00eea8d870388072948ed013d2e901fb
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+grant execute to escapement_ingest
+grant execute to escapement_operator
+comment Sends wake-ups with this transaction's commit, unless a listener that doesn't read has half filled
+the server's queue. A full queue would fail the commit.
+
 function escapement.internal_state(t escapement.task)
   returns text
   language sql, stable, parallel safe
@@ -5500,6 +5573,16 @@ grant execute to escapement_relay
 comment Finalizes the marks that their dispatchers have left behind, and returns the next call's p_from.
 Leases that ended before p_from are skipped, because an old snapshot keeps all former claims in
 the index.
+
+function escapement.internal_take_wake_ups()
+  returns text
+  language sql, volatile, parallel unsafe
+  RETURN CASE WHEN (current_setting('escapement.wake_ups'::text, true) <> ''::text) THEN (current_setting('escapement.wake_ups'::text) || set_config('escapement.wake_ups'::text, ''::text, true)) ELSE ''::text END
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+grant execute to escapement_ingest
+grant execute to escapement_operator
+comment Returns this transaction's wake-ups, and leaves it to the caller to send them after the commit.
 
 function escapement.internal_task_is(t escapement.task, p_what text)
   returns boolean
@@ -5548,6 +5631,14 @@ grant execute to escapement_dispatcher
 comment The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
 the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
 order, and only those of kinds that the login may claim. It leaves out paused tasks.
+
+function escapement.internal_wake_ingest(p_requests escapement.request[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body b21bcc02d69781a8e0fec410695aee96
+comment Wakes ingest for new requests, and the queues in which a few of them are due. Over all sessions,
+it does so 100 times a second at most, in bursts of five. Beyond that ingest is not idle, and polls.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[])
   returns SETOF escapement.worker_task
@@ -7462,7 +7553,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 2631513381f1d4ce54540202d5d66d01
+  body 6c3ab2411642d4b0c0fb768dea285fe0
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -7711,6 +7802,19 @@ comment Searches for lanes with due tasks. It stops after the first of these ste
   2. a step of the walk over all lanes;
   3. the tasks that have become due since the last search.
 If step 3 can't keep up, the cursor is "behind", and the walk takes long steps until it has caught up.
+
+function escapement.send_at_commit()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 808f24e6ab44a9fdd4086b8b5fe161a7
+comment Sends the wake-ups that nobody has taken. A commit that notifies holds a lock of the whole server
+until it is durable. So for each channel only one transaction does so at a time, and the others
+drop their wake-ups instead of waiting. So do those that a notification could fail: one with a short
+lock_timeout, and one that may yet be prepared for a two-phase commit.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
@@ -8205,7 +8309,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 20ba7175bda7276e238f626790e12b96
+  body 440089084b424ba81e9f210f365d979e
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -8355,11 +8459,25 @@ function escapement.wake_lanes(p_tenants text[], p_ended boolean)
 comment Ends the wait of some tenants' stored lanes, because their limits may have room. The end of a task
 matters only to a concurrency limit. It waits for no lock.
 
+function escapement.wake_queues(p_events text)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body ea7a2154c2aac417f7150e3041da66e6
+comment Wakes the queues of the dispatch hints among some lines of the outbox.
+
 function escapement.wake_time(next_at timestamp with time zone, now timestamp with time zone)
   returns timestamp with time zone
   language sql, stable, parallel unsafe
   RETURN LEAST(next_at, (now + '24:00:00'::interval))
 comment When to look at a schedule next. At least daily, because the rules of its zone may change.
+
+function escapement.wake_waiters(p_tasks bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 47264fc703abf8f7bbf9bf8f2d9b4487
+comment Wakes those who wait for these tasks. They know a reused id without its suffix.
 
 function escapement.walk_lanes(f escapement.claim_filter, p_lookups integer, INOUT c escapement.claim_cursor, OUT lanes escapement.due_lane[])
   returns record
@@ -8468,6 +8586,13 @@ function escapement.within_reservation(reserved bigint, used bigint, change bigi
 comment The part of a change in a tenant's use that lies within its reservation. It has the sign of the
 change.
 
+function escapement.woken_tasks(p_lines text)
+  returns bigint[]
+  language plpgsql, immutable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 799837bbb4c22d3b9e9a6fcbfbbba26f
+comment The tasks that wake-ups name.
+
 function escapement.worker_fail(p_token text, p_error text DEFAULT NULL::text, p_snooze interval DEFAULT NULL::interval, p_retry boolean DEFAULT true)
   returns text
   language plpgsql, volatile, parallel unsafe, security definer
@@ -8516,6 +8641,13 @@ function escapement.worker_id(p_worker text, p_queue text)
   returns uuid
   language sql, stable, parallel unsafe
   RETURN escapement.hash_key(concat_ws(' '::text, SESSION_USER, p_queue, p_worker))
+
+function escapement.write_outbox()
+  returns trigger
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 8bd7bedcd4cb860f11f12a98a129d22a
+comment The outbox's writer. Hints also become wake-ups. Without Kafka, nothing is stored.
 
 function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void

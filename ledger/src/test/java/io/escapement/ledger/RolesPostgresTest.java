@@ -42,6 +42,10 @@ class RolesPostgresTest {
   private static final Map<String, Set<Role>> FUNCTIONS =
       Map.<String, Set<Role>>ofEntries(
           entry("admit", Set.of(INGEST)),
+          entry("internal_take_wake_ups", Set.of(INGEST, DISPATCHER, OPERATOR)),
+          entry("internal_send_wake_ups", Set.of(INGEST, DISPATCHER, OPERATOR)),
+          entry("internal_admit_requests", Set.of(DISPATCHER)),
+          entry("internal_poll_result", Set.of(OPERATOR)),
           entry("due_task", Set.of(INGEST)),
           entry("define_schedule", Set.of(OPERATOR)),
           entry("retime_schedule", Set.of(OPERATOR)),
@@ -505,6 +509,8 @@ class RolesPostgresTest {
                     + " and proname not in ('idempotency_key', 'status_of', 'internal_state', 'internal_status')"
                     // commits, and calls only what its caller may
                     + " and proname <> 'await_result'"
+                    // reads and clears a setting of the caller
+                    + " and proname <> 'internal_take_wake_ups'"
                     // resets the caller's role
                     + " and proname <> 'internal_reset_session'"
                     // ends only the caller's own sessions

@@ -153,6 +153,7 @@ begin
       ('kinds.key_group', 'kinds of one group share their keys; null without a key mode'),
       ('kinds.max_wait_millis', 'how long replacements can put off a task; null: without limit'),
       ('settings.publishes', 'whether a Kafka channel is defined'),
+      ('settings.kafka', 'whether events are written for the relay'),
       ('settings.has_decided', 'whether a request or a command was ever decided'),
       ('kinds.topics', 'only of a Kafka channel: the topics that it may write'),
       ('blocked_keys.tenant', 'the tenant of the key'),

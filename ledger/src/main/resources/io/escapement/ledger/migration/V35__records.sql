@@ -77,3 +77,17 @@ create table escapement.topic_grant (
   primary key (login, kind)
 );
 comment on table escapement.topic_grant is 'The logins that may publish only to some topics of a Kafka channel.';
+
+-- See docs/internals/wake-ups.md. Nothing here needs to survive a crash.
+create unlogged table escapement.wake_up (unused boolean);
+comment on table escapement.wake_up is
+  'Always empty. A row that is inserted and deleted makes a trigger send wake-ups at the commit.';
+create unlogged sequence escapement.next_wake_up;
+comment on sequence escapement.next_wake_up is
+  'The state of the rate limit for waking ingest: a time, in microseconds since 1970.';
+create unlogged sequence escapement.awaited_at;
+comment on sequence escapement.awaited_at is
+  'When somebody last waited for the end of a task, in microseconds since 1970.';
+
+-- Whether events are written for the relay.
+alter table escapement.ledger add column kafka boolean not null default true;

@@ -165,6 +165,9 @@ begin
   if p_seen && '{REJECTED, REFUSED, QUERY_NOT_FOUND, TTL_EXPIRED}' then
     perform note_failed_records(p_tasks);
   end if;
+  if ends_are_awaited() then
+    perform wake_waiters(p_tasks);
+  end if;
   if exists (select from dispatch_limit where scope = 'tenant') then
     perform wake_lanes(array(select distinct t.tenant from task t where t.id = any(p_tasks)), true);
   end if;

@@ -5,7 +5,8 @@ create or replace view escapement.settings as
   select id as ledger_id, (extract(epoch from replay_window) * 1000)::bigint as replay_window_millis,
          max_payload_bytes,
          exists (select from escapement.kind where key_mode is not null and topics is not null) as publishes,
-         (select is_called from escapement.task_id) or exists (select from escapement.ingest_position) as has_decided
+         (select is_called from escapement.task_id) or exists (select from escapement.ingest_position) as has_decided,
+         kafka
   from escapement.ledger;
 
 -- Facts about the server and the ledger that every service checks before it starts.
