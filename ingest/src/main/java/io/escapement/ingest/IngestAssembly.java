@@ -16,7 +16,6 @@ import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.OperatorLedger;
-import io.escapement.ledger.operations.ProcessReporter;
 import io.micrometer.core.instrument.binder.kafka.KafkaClientMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -46,9 +44,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A consumer of requests or commands. It has one Kafka consumer and two threads, and uses one
- * connection of the ledger's pool while a batch is decided. With requests, further threads decide
- * those that applications have enqueued, fire schedules, release deferred tasks and execute stored
- * commands.
+ * connection of the ledger's pool while a batch is decided. With requests, further threads run the
+ * {@link LedgerJobs}, release deferred tasks and read ahead.
  *
  * <p>Start and close it once; {@link #health} can be called from any thread. A wrong configuration
  * is an {@link IngestException} from the constructor. Later failures are retried and reported by
@@ -61,23 +58,16 @@ public final class IngestAssembly implements AutoCloseable {
   /** Longer than a batch can wait for locks in the ledger. */
   private static final Duration CLOSE_LIMIT = Duration.ofMinutes(1);
 
-  private static final String ENQUEUED = "enqueued";
-  private static final String SCHEDULES = "schedules";
-  private static final String DEFERRED = "deferred";
-  private static final String STORED_COMMANDS = "stored-commands";
-  private static final String RECORD_SOURCES = "record-sources";
-  private static final String READ_AHEAD = "read-ahead";
-
   private final String name;
   private final Admin admin;
   private final IngestLoop loop;
   private final Meters meters;
-  private final Ledger ledger;
   private final Loops loops;
-  private final Map<String, Loop.Body> jobs = new HashMap<>();
-  private final Map<String, Loop> runningJobs = new ConcurrentHashMap<>();
+
+  /** Null for commands. */
+  private final @Nullable LedgerJobs jobs;
+
   private @Nullable Loop consuming;
-  private @Nullable Loop reporter;
   private volatile @Nullable IngestAssembly other;
 
   /**
@@ -105,7 +95,6 @@ public final class IngestAssembly implements AutoCloseable {
       LongSupplier nanoClock) {
     boolean commands = ledger instanceof OperatorLedger;
     this.name = commands ? "commands" : "ingest";
-    this.ledger = ledger;
     this.loops = new Loops(nanoClock);
     this.meters = new Meters(ledger.meterRegistry());
     String topic = commands ? topics.commands() : topics.requests();
@@ -145,16 +134,13 @@ public final class IngestAssembly implements AutoCloseable {
               stats,
               nanoClock);
       if (ledger instanceof IngestLedger ingest) {
-        EnqueuedRequests enqueued = new EnqueuedRequests(ingest, config.batchRecords(), nanoClock);
-        jobs.put(ENQUEUED, enqueued);
-        jobs.put(SCHEDULES, new DueSchedules(ingest, config.batchRecords(), () -> wake(ENQUEUED)));
-        jobs.put(DEFERRED, new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
-        jobs.put(STORED_COMMANDS, new StoredCommands(ingest.catchUp(), stats));
-        jobs.put("job-watch", new JobWatch(ingest, enqueued, this::wakeFor));
-        jobs.put(RECORD_SOURCES, new RecordSources(ingest.catchUp(), topics, lookup, nanoClock));
+        jobs = new LedgerJobs(ingest, config.batchRecords(), stats, loops, nanoClock);
+        jobs.addCatchUp("deferred", new DeferredTasks(ingest.catchUp(), lookup, nanoClock));
+        jobs.addCatchUp(
+            "record-sources", new RecordSources(ingest.catchUp(), topics, lookup, nanoClock));
         Map<String, Object> ahead = ConsumerSettings.ofReadAhead(kafka, config);
-        jobs.put(
-            READ_AHEAD,
+        jobs.addCatchUp(
+            "read-ahead",
             new ReadAhead(
                 ingest,
                 topics,
@@ -164,37 +150,14 @@ public final class IngestAssembly implements AutoCloseable {
                             : config.holdTopics().contains(one.topic()))
                         && loop.monitor().owns(one.key()),
                 own -> consumer(ahead, new TopicWatch(lookup, own), own)));
+      } else {
+        jobs = null;
       }
       meters.bind(() -> new KafkaClientMetrics(consumer), KafkaClientMetrics::close);
       register(label);
     } catch (RuntimeException e) {
       admin.close(Duration.ZERO);
       throw e;
-    }
-  }
-
-  private void wakeFor(IngestLedger.Work work) {
-    if (work.requests()) {
-      wake(ENQUEUED);
-    }
-    if (work.schedules()) {
-      wake(SCHEDULES);
-    }
-    if (work.behind()) {
-      wake(DEFERRED);
-      wake(READ_AHEAD);
-      wake(RECORD_SOURCES);
-    }
-    if (work.commands()) {
-      wake(STORED_COMMANDS);
-    }
-  }
-
-  /** A job that fails keeps its backoff. */
-  private void wake(String job) {
-    Loop running = runningJobs.get(job);
-    if (running != null && running.failuresInRow() == 0) {
-      running.runSoon();
     }
   }
 
@@ -223,9 +186,8 @@ public final class IngestAssembly implements AutoCloseable {
 
   public void start() {
     consuming = loops.start("escapement-" + name, loop);
-    jobs.forEach((job, body) -> runningJobs.put(job, loops.start("escapement-" + job, body)));
-    if (ledger instanceof IngestLedger) {
-      reporter = ProcessReporter.start(loops, ledger, name, this::report);
+    if (jobs != null) {
+      jobs.start(this::report);
     }
   }
 
@@ -245,8 +207,7 @@ public final class IngestAssembly implements AutoCloseable {
     if (commands != null) {
       commands.report().troubles().forEach(trouble -> troubles.add("commands: " + trouble));
     }
-    Loop enqueued = runningJobs.get(ENQUEUED);
-    return loop.monitor().report(enqueued != null && enqueued.failuresInRow() > 0, troubles);
+    return loop.monitor().report(jobs != null && jobs.cantDecideEnqueued(), troubles);
   }
 
   /** Why a consumer has ended unexpectedly; empty while it works or retries. */
@@ -261,17 +222,18 @@ public final class IngestAssembly implements AutoCloseable {
   @Override
   public void close() {
     meters.close();
-    runningJobs.values().forEach(Loop::stop);
+    if (jobs != null) {
+      jobs.stop();
+    }
     if (consuming == null) {
       loop.finish();
     } else {
       consuming.close(CLOSE_LIMIT);
     }
-    runningJobs.values().forEach(Loop::close);
-    admin.close(Duration.ZERO);
-    if (reporter != null) {
-      reporter.close();
+    if (jobs != null) {
+      jobs.close();
     }
+    admin.close(Duration.ZERO);
   }
 
   private static Admin connect(Map<String, ?> kafka) {

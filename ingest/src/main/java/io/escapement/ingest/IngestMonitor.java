@@ -26,7 +26,7 @@ import org.apache.kafka.common.TopicPartition;
 final class IngestMonitor {
 
   /** The time without progress that counts as a stall. A single failure is reported for less. */
-  private static final Duration STALL = Duration.ofSeconds(15);
+  static final Duration STALL = Duration.ofSeconds(15);
 
   /** With a longer delay, somebody should look. */
   private static final long LATE_MILLIS = 30_000;
