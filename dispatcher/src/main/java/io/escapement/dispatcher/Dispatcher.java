@@ -57,6 +57,12 @@ public final class Dispatcher implements AutoCloseable {
   private static final Duration AFTER_INTERRUPT = Duration.ofSeconds(2);
   private static final double NANOS_PER_MILLI = 1e6;
 
+  /** The thread of the loops that never call the ledger. */
+  private static final String WATCHES = "escapement-watches";
+
+  /** The thread of the loops for which no task waits. */
+  private static final String CHORES = "escapement-chores";
+
   /** These consecutive failures and the pauses between them take at least six seconds. */
   private static final int FAILURES_UNTIL_BROKEN = 8;
 
@@ -232,14 +238,23 @@ public final class Dispatcher implements AutoCloseable {
     workLoops.add(loops.repeat(Condition.COMPLETER, Duration.ZERO, completer::runOnce));
     workLoops.add(loops.start("escapement-finisher", finisher));
     workLoops.add(loops.repeat("escapement-renewer", Duration.ZERO, renewer::runOnce));
-    workLoops.add(loops.start("escapement-leases", renewer::stopExpired));
-    workLoops.add(loops.start("escapement-transactions", ledger.transactions()::watch));
-    workLoops.add(loops.start("escapement-forgetter", new Forgetter(ledger, nanoClock)::runOnce));
-    workLoops.add(loops.repeat("escapement-deltas", config.sweep(), ledger::applyDeltas));
-    workLoops.add(loops.start("escapement-unserved", unserved::runOnce));
-    workLoops.add(loops.start("escapement-grants", grants::runOnce));
-    workLoops.add(loops.startAfter(config.sweep(), "escapement-discovery", this::discover));
+    share(WATCHES, Duration.ZERO, "escapement-leases", renewer::stopExpired);
+    share(WATCHES, Duration.ZERO, "escapement-transactions", ledger.transactions()::watch);
+    share(CHORES, Duration.ZERO, "escapement-grants", grants::runOnce);
+    share(CHORES, Duration.ZERO, "escapement-unserved", unserved::runOnce);
+    share(CHORES, Duration.ZERO, "escapement-deltas", this::applyDeltas);
+    share(CHORES, Duration.ZERO, "escapement-forgetter", new Forgetter(ledger, nanoClock)::runOnce);
+    share(CHORES, config.sweep(), "escapement-discovery", this::discover);
     queueDrivers.add(config.queues());
+  }
+
+  private void share(String thread, Duration delay, String name, Loop.Body body) {
+    workLoops.add(loops.startOn(thread, delay, name, body));
+  }
+
+  private Duration applyDeltas() {
+    ledger.applyDeltas();
+    return config.sweep();
   }
 
   /** Picks up the queues of moved kinds, and Kafka channels that were defined since the start. */
@@ -285,7 +300,12 @@ public final class Dispatcher implements AutoCloseable {
         .forEach(driver -> driver.mailbox().promoted(tasks));
   }
 
-  /** For ingest in the same process, so that due tasks need not wait for their hints. */
+  /**
+   * Takes tasks that this process has admitted.
+   *
+   * @deprecated ingest wakes dispatchers by itself
+   */
+  @Deprecated
   public DueTasks localHints() {
     return new LocalHints(
         drivers, Objects.requireNonNull(work.kinds()), channels.names(), kafka.names());

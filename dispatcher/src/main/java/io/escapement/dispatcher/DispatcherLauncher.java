@@ -1,7 +1,10 @@
 package io.escapement.dispatcher;
 
+import io.escapement.dispatcher.discovery.HintSource;
 import io.escapement.dispatcher.discovery.KafkaHints;
+import io.escapement.dispatcher.discovery.WakeUpHints;
 import io.escapement.ledger.dispatch.DispatchLedger;
+import io.escapement.ledger.wake.WakeUps;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +25,13 @@ public final class DispatcherLauncher {
       Handlers handlers,
       Channels channels,
       DispatcherOptions options,
+      WakeUps wakeUps,
       Function<String, @Nullable BooleanSupplier> kafkaChecks) {
     ledger.resize(config.ledger().poolSize());
-    KafkaHints hints =
-        new KafkaHints(config.kafka(), config.topics(), ledger, kafkaChecks, System::nanoTime);
+    HintSource hints =
+        new WakeUpHints(
+            new KafkaHints(config.kafka(), config.topics(), ledger, kafkaChecks, System::nanoTime),
+            wakeUps);
     return Dispatcher.start(config, ledger, handlers, channels, options, hints, System::nanoTime);
   }
 }

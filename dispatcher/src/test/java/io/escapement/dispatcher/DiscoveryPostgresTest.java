@@ -12,6 +12,7 @@ import io.escapement.ledger.DueTasks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,7 +43,8 @@ class DiscoveryPostgresTest {
   }
 
   @Test
-  void ingestInTheSameProcessAnnouncesTheTasksThatHaveAHandler() {
+  @SuppressWarnings("deprecation")
+  void aProgramAnnouncesTheTasksThatHaveAHandler() {
     fixture.db.execute("select escapement.define_kind('mail')");
     fixture.submit(1, i -> request("loaded"));
     Dispatcher dispatcher =
@@ -50,11 +52,25 @@ class DiscoveryPostgresTest {
     await().until(() -> dispatcher.stats().slots() == DispatcherFixture.SLOTS);
     fixture.awaitState("DONE", 1);
 
-    fixture.submit(1, i -> request("unannounced"));
-    DueTasks hints = dispatcher.localHints();
-    fixture.ingest.announceTo(hints);
-    fixture.submit(1, i -> request("unserved").kind("mail"));
     fixture.submit(1, i -> request("announced"));
+    DueTasks hints = dispatcher.localHints();
+    String[] task =
+        fixture
+            .db
+            .column(
+                "select concat_ws(' ', id, tenant, channel, to_json(due_at) #>> '{}') from escapement.task where attempt = 0")
+            .getFirst()
+            .split(" ");
+    hints.admitted(
+        List.of(
+            new DueTasks.DueTask(
+                Long.parseLong(task[0]),
+                "default",
+                task[1],
+                "work",
+                task[2],
+                0,
+                Instant.parse(task[3]))));
 
     fixture.awaitState("DONE", 2);
     assertThat(fixture.db.column("select event_id from escapement.requests where state = 'DONE'"))

@@ -7,13 +7,14 @@ import io.escapement.ledger.admission.IngestLedger.Enqueued;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the ledger decide the requests that applications have enqueued in their own transactions. It
- * polls at short intervals while there are requests, and otherwise when {@link JobWatch} has seen
- * one.
+ * runs after a wake-up, or when {@link JobWatch} has seen a request. Then it polls at short
+ * intervals for a while, because commits that follow closely send no wake-up.
  *
  * <p>It also advances keys in the cases that a dispatcher does not handle at once: replacements,
  * cancellations, and tasks that were ended by a dispatcher older than 0.3.0.
@@ -24,6 +25,14 @@ final class EnqueuedRequests implements Loop.Body {
   private static final Duration SHORT_PAUSE = Duration.ofMillis(25);
 
   private static final Duration LATELY = Duration.ofMinutes(1);
+
+  /** Replaces {@link #LATELY} for requests while wake-ups arrive. */
+  private static final Duration LATELY_WITH_WAKE_UPS = Duration.ofSeconds(1);
+
+  /**
+   * After a turn with this many requests, wake-ups wait for the next poll, so that batches fill.
+   */
+  private static final int BUSY_REQUESTS = 4;
 
   /**
    * The interval for requests that wait for room, and for keys while none has advanced recently.
@@ -38,6 +47,8 @@ final class EnqueuedRequests implements Loop.Body {
   private final IngestLedger ledger;
   private final LongSupplier nanoClock;
   private final int batch;
+  private final BooleanSupplier listening;
+  private final AtomicBoolean pauseFirst = new AtomicBoolean();
   private final AtomicBoolean doubted = new AtomicBoolean();
 
   /** The database snapshot of the last call. The next call reads only later commits. */
@@ -48,11 +59,15 @@ final class EnqueuedRequests implements Loop.Body {
 
   private long fullSearchNanos;
   private long roomNanos;
-  private long lastSeenNanos;
+  private volatile long lastSeenNanos;
+  private volatile boolean polling;
+  private volatile boolean busy;
   private long keysNanos;
   private long lastPromotedNanos;
 
-  EnqueuedRequests(IngestLedger ledger, int batch, LongSupplier nanoClock) {
+  EnqueuedRequests(
+      IngestLedger ledger, int batch, BooleanSupplier listening, LongSupplier nanoClock) {
+    this.listening = listening;
     this.nanoClock = nanoClock;
     this.fullSearchNanos = nanoClock.getAsLong();
     this.roomNanos = nanoClock.getAsLong();
@@ -66,14 +81,39 @@ final class EnqueuedRequests implements Loop.Body {
 
   @Override
   public Duration runOnce() {
+    if (pauseFirst.getAndSet(false)) {
+      polling = true;
+      return SHORT_PAUSE;
+    }
     long now = nanoClock.getAsLong();
     boolean moreRequests = decide(now);
     if (advanceKeys(now) || moreRequests) {
       return Duration.ZERO;
     }
-    return isLately(lastSeenNanos, now) || isLately(lastPromotedNanos, now)
-        ? SHORT_PAUSE
-        : SNAPSHOT_AGE.minusNanos(now - fullSearchNanos);
+    // First, so that a wake-up is either seen below or runs the loop.
+    polling = false;
+    Duration lately = listening.getAsBoolean() ? LATELY_WITH_WAKE_UPS : LATELY;
+    if (now - lastSeenNanos < lately.toNanos() || isLately(lastPromotedNanos, now)) {
+      polling = true;
+      return SHORT_PAUSE;
+    }
+    return SNAPSHOT_AGE.minusNanos(now - fullSearchNanos);
+  }
+
+  /**
+   * Notes a wake-up; any thread.
+   *
+   * @param due whether it has also gone to the dispatchers of the requests. They admit and claim in
+   *     one transaction, which is faster, so they get a head start
+   * @return whether the loop must run now
+   */
+  boolean woken(boolean due) {
+    lastSeenNanos = nanoClock.getAsLong();
+    if (polling) {
+      return !due && !busy;
+    }
+    pauseFirst.set(due);
+    return true;
   }
 
   /** From any thread. */
@@ -96,8 +136,10 @@ final class EnqueuedRequests implements Loop.Body {
     try {
       Enqueued found = ledger.decideEnqueued(full ? null : snapshot, false, limit);
       snapshot = found.snapshot();
+      busy = found.seen() >= BUSY_REQUESTS;
       if (found.seen() > 0) {
         lastSeenNanos = now;
+        keysNanos = now; // a new request may be the first of its key
       }
       boolean more = decideWaiting(now) || found.more();
       limit = Math.min(batch, 2 * limit);

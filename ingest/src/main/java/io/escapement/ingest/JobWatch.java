@@ -5,11 +5,13 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.IngestLedger.Work;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
- * Asks the ledger which of ingest's periodic jobs have work, so that the others can sleep. It
- * polls, because a notification would make the commits of applications wait for each other.
+ * Asks the ledger which of ingest's periodic jobs have work, so that the others can sleep. It asks
+ * less often when nothing has happened for a minute, and wake-ups would report a request.
  */
 final class JobWatch implements Loop.Body {
 
@@ -17,13 +19,27 @@ final class JobWatch implements Loop.Body {
   static final Duration SLEEP = Duration.ofMinutes(1);
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration IDLE_AFTER = Duration.ofMinutes(1);
+  private static final Work NONE = new Work(false, false, false, false);
   private static final Work UNKNOWN = new Work(true, true, true, true);
 
   private final IngestLedger ledger;
   private final EnqueuedRequests enqueued;
   private final Consumer<Work> wake;
+  private final BooleanSupplier listening;
+  private final LongSupplier nanoClock;
+  private volatile long activeNanos;
 
-  JobWatch(IngestLedger ledger, EnqueuedRequests enqueued, Consumer<Work> wake) {
+  JobWatch(
+      IngestLedger ledger,
+      EnqueuedRequests enqueued,
+      Consumer<Work> wake,
+      BooleanSupplier listening,
+      LongSupplier nanoClock) {
+    this.listening = listening;
+    this.nanoClock = nanoClock;
+    this.activeNanos = nanoClock.getAsLong();
     this.ledger = ledger;
     this.enqueued = enqueued;
     this.wake = wake;
@@ -32,7 +48,11 @@ final class JobWatch implements Loop.Body {
   @Override
   public Duration runOnce() {
     try {
-      wake.accept(ledger.work(enqueued.snapshot()));
+      Work work = ledger.work(enqueued.snapshot());
+      if (!work.equals(NONE)) {
+        activeNanos = nanoClock.getAsLong();
+      }
+      wake.accept(work);
     } catch (RuntimeException e) {
       // Keep the snapshot after a timeout, because a full search would take even longer.
       if (!(e instanceof LedgerException failure && failure.blamesSize())) {
@@ -41,6 +61,17 @@ final class JobWatch implements Loop.Body {
       wake.accept(UNKNOWN);
       throw e;
     }
-    return INTERVAL;
+    return isIdle() && listening.getAsBoolean() ? IDLE_INTERVAL : INTERVAL;
+  }
+
+  /** Notes an admission or a wake-up; any thread. Returns whether it ends an idle time. */
+  boolean noteActivity() {
+    boolean wasIdle = isIdle();
+    activeNanos = nanoClock.getAsLong();
+    return wasIdle;
+  }
+
+  private boolean isIdle() {
+    return nanoClock.getAsLong() - activeNanos >= IDLE_AFTER.toNanos();
   }
 }

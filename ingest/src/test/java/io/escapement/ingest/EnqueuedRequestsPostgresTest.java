@@ -18,7 +18,9 @@ class EnqueuedRequestsPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestClock clock = TestClock.manual();
-  private final EnqueuedRequests requests = new EnqueuedRequests(db.ingest(), 100, clock);
+  private boolean listening;
+  private final EnqueuedRequests requests =
+      new EnqueuedRequests(db.ingest(), 100, () -> listening, clock);
 
   @Test
   void theLedgerIsAskedMoreOftenForAMinuteAfterARequest() {
@@ -85,7 +87,7 @@ class EnqueuedRequestsPostgresTest {
     try (IngestLedger ledger = new IngestLedger(impatient, db.meters());
         OwnerSession holder = new OwnerSession(db)) {
       holder.run("begin; lock table task in share mode");
-      EnqueuedRequests blocked = new EnqueuedRequests(ledger, 4, clock);
+      EnqueuedRequests blocked = new EnqueuedRequests(ledger, 4, () -> false, clock);
       for (int i = 0; i < 5; i++) {
         assertThatThrownBy(blocked::runOnce).isInstanceOf(LedgerException.class);
       }

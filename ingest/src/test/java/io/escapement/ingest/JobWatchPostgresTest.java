@@ -23,9 +23,12 @@ class JobWatchPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
   private final TestClock clock = TestClock.manual();
-  private final EnqueuedRequests requests = new EnqueuedRequests(db.ingest(), 100, clock);
+  private final EnqueuedRequests requests =
+      new EnqueuedRequests(db.ingest(), 100, () -> false, clock);
   private final List<Work> woken = new ArrayList<>();
-  private final JobWatch watch = new JobWatch(db.ingest(), requests, woken::add);
+  private boolean listening;
+  private final JobWatch watch =
+      new JobWatch(db.ingest(), requests, woken::add, () -> listening, clock);
 
   @Test
   void aRequestAfterAQuietHourIsSeenInTheNextTurnUntilItIsDecided() {

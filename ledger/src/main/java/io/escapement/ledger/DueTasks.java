@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Learns of due tasks right after the commit that has admitted them, before their dispatch hints
- * have gone through Kafka. It may miss any, so it replaces neither those hints nor the sweep.
+ * Learns of due tasks right after the commit that has admitted them. Only for programs that call
+ * {@code Dispatcher.localHints}: ingest uses wake-ups.
  *
  * <p>Called on the admitting thread: implementations must not block or throw.
  */

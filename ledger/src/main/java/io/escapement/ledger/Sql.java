@@ -25,6 +25,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
@@ -59,6 +61,11 @@ public final class Sql {
   /** SQLSTATEs of a server that is lost, shuts down or is read-only. */
   private static final Pattern UNREACHABLE =
       Pattern.compile("08...|57P0.|" + Connections.READ_ONLY);
+
+  private static final ScopedValue<Consumer<String>> WAKE_UPS = ScopedValue.newInstance();
+
+  /** The line break ends a comment in the call. */
+  private static final String TAKE_WAKE_UPS = "\n; select escapement.internal_take_wake_ups()";
 
   /** How long calls take, by statement. Failures are counted under another label. */
   private final Map<String, Timer> timers = new ConcurrentHashMap<>();
@@ -106,6 +113,16 @@ public final class Sql {
     return new SqlArray(type, values);
   }
 
+  /**
+   * Makes this thread's calls of {@code list} and {@code one} take the wake-ups of their
+   * transactions, in the same round trip. The commits then send none.
+   *
+   * @param taken gets the lines of each call that has any
+   */
+  public static <T> T takingWakeUps(Consumer<String> taken, Supplier<T> calls) {
+    return ScopedValue.where(WAKE_UPS, taken).call(calls::get);
+  }
+
   public <T> List<T> list(Class<T> type, String sql, @Nullable Object... arguments) {
     for (int calls = 1; ; calls++) {
       long startNanos = System.nanoTime();
@@ -130,14 +147,17 @@ public final class Sql {
   private <T> List<T> call(
       Connection connection, Class<T> type, String sql, @Nullable Object[] arguments)
       throws SQLException {
+    boolean takes = WAKE_UPS.isBound();
+    String call = takes ? sql + TAKE_WAKE_UPS : sql;
     try (PreparedStatement statement =
-        connection.prepareStatement(TransactionSettings.READ_COMMITTED + settings + sql + commit)) {
+        connection.prepareStatement(
+            TransactionSettings.READ_COMMITTED + settings + call + commit)) {
       if (Arrays.stream(arguments).anyMatch(one -> one == null || one instanceof Duration)) {
         // For a server-side prepared statement with untyped arguments, the driver sends the
         // statement separately from those before it. That would be a second round trip.
         statement.unwrap(PGStatement.class).setPrepareThreshold(0);
       }
-      return rows(statement, type, arguments);
+      return rows(statement, type, takes, arguments);
     }
   }
 
@@ -239,8 +259,10 @@ public final class Sql {
   public static <T> List<T> list(
       Connection connection, Class<T> type, String sql, @Nullable Object... arguments)
       throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      return rows(statement, type, arguments);
+    boolean takes = WAKE_UPS.isBound();
+    try (PreparedStatement statement =
+        connection.prepareStatement(takes ? sql + TAKE_WAKE_UPS : sql)) {
+      return rows(statement, type, takes, arguments);
     }
   }
 
@@ -249,7 +271,7 @@ public final class Sql {
       Logger log, Connection connection, Class<T> type, String sql, @Nullable Object... arguments)
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      List<T> rows = rows(statement, type, arguments);
+      List<T> rows = rows(statement, type, false, arguments);
       for (SQLWarning one = statement.getWarnings(); one != null; one = one.getNextWarning()) {
         log.warn("{}", one.getMessage());
       }
@@ -258,18 +280,31 @@ public final class Sql {
   }
 
   private static <T> List<T> rows(
-      PreparedStatement statement, Class<T> type, @Nullable Object[] arguments)
+      PreparedStatement statement,
+      Class<T> type,
+      boolean takesWakeUps,
+      @Nullable Object[] arguments)
       throws SQLException {
     for (int i = 0; i < arguments.length; i++) {
       bind(statement, i + 1, arguments[i]);
     }
     // They are closed with the statement.
-    ResultSet rows = null;
+    List<ResultSet> results = new ArrayList<>();
     for (boolean query = statement.execute();
         query || statement.getUpdateCount() >= 0;
         query = statement.getMoreResults(Statement.KEEP_CURRENT_RESULT)) {
-      rows = query ? statement.getResultSet() : rows;
+      if (query) {
+        results.add(statement.getResultSet());
+      }
     }
+    if (takesWakeUps) {
+      ResultSet taken = results.removeLast();
+      String lines = taken.next() ? taken.getString(1) : "";
+      if (!lines.isEmpty()) {
+        WAKE_UPS.get().accept(lines);
+      }
+    }
+    ResultSet rows = results.isEmpty() ? null : results.getLast();
     RowMapper<T> mapper = RowMapper.of(type);
     List<T> values = new ArrayList<>();
     while (rows != null && rows.next()) {

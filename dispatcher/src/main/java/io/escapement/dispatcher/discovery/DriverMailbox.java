@@ -3,6 +3,7 @@ package io.escapement.dispatcher.discovery;
 import io.escapement.ledger.DueTasks.DueTask;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Horizon;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -10,7 +11,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,7 @@ public final class DriverMailbox {
   private final TaskFinder finder;
   private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
   private final AtomicInteger waitingHints = new AtomicInteger();
+  private final AtomicBoolean searchWaits = new AtomicBoolean();
 
   public DriverMailbox(TaskFinder finder) {
     this.finder = finder;
@@ -57,6 +61,33 @@ public final class DriverMailbox {
           waitingHints.addAndGet(-hints.size());
           hints.forEach(finder::hint);
         });
+  }
+
+  /**
+   * A transaction has enqueued requests that are due.
+   *
+   * @param own whether this process has committed it
+   */
+  void requested(long transaction, boolean own) {
+    if (messages.size() < MAX_MESSAGES_PER_TURN) {
+      messages.add(() -> finder.requested(transaction, own));
+    }
+  }
+
+  /** Tasks have new due times, and no hints. */
+  void searchAndLoad() {
+    if (!searchWaits.getAndSet(true)) {
+      messages.add(
+          () -> {
+            searchWaits.set(false);
+            finder.searchAndLoad();
+          });
+    }
+  }
+
+  /** The interval is null while hints make searches unnecessary. */
+  void searchAtLeastEvery(Supplier<@Nullable Duration> interval) {
+    messages.add(() -> finder.searchAtLeastEvery(interval));
   }
 
   /** This process has admitted tasks. Their hints follow. */

@@ -26,6 +26,7 @@ final class DueHints {
   }
 
   private static final int HINTS_PER_TENANT = 8;
+  private static final int HINTS_WITHOUT_TENANT = 128;
   private static final int REMEMBERED_CLAIMS = 4_096;
 
   private final int limit;
@@ -66,7 +67,8 @@ final class DueHints {
     if (hint.task() == Hint.ANY) {
       tenant.hasMore = true;
       return true;
-    } else if (tenant.latest.size() == HINTS_PER_TENANT) {
+    } else if (tenant.latest.size()
+        == (hint.tenant().equals(Hint.UNKNOWN_TENANT) ? HINTS_WITHOUT_TENANT : HINTS_PER_TENANT)) {
       // Commits become visible roughly in commit order, so keep the latest hints.
       tenant.latest.removeFirst();
       tenant.hasMore = true;

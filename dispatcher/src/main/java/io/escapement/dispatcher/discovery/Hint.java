@@ -20,6 +20,9 @@ record Hint(long task, String tenant, int slot, Instant dueAt, int checks) {
   /** A special task id: the hint is for any task of the tenant. */
   static final long ANY = -2;
 
+  /** Wake-ups name no tenant, because any login can read them. */
+  static final String UNKNOWN_TENANT = "";
+
   /** A hint for a task whose transaction has ended, so that no further checks are needed. */
   Hint(long task, String tenant, int slot, Instant dueAt) {
     this(task, tenant, slot, dueAt, 0);

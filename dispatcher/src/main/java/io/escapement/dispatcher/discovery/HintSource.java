@@ -18,6 +18,9 @@ public interface HintSource extends AutoCloseable {
   /** Whether it needs Kafka, and no broker answers. Any thread. */
   boolean isKafkaAway();
 
+  /** Whether it gets a hint for every task, whichever process has made it due. Any thread. */
+  boolean hasAllHints();
+
   /** Gives the slots up. */
   @Override
   void close();

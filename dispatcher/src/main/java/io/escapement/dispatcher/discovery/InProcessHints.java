@@ -7,9 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * For a dispatcher without Kafka. It owns all slots, and has only the hints of its own process: for
- * its retries, for the next task of a key, and from ingest. Several such dispatchers may serve a
- * queue; they then compete for the same tasks.
+ * For a dispatcher without Kafka. It owns all slots, and adds no hints to those that a dispatcher
+ * gives itself. Several such dispatchers may serve a queue; they then compete for the same tasks.
  */
 public final class InProcessHints implements HintSource {
 
@@ -25,6 +24,11 @@ public final class InProcessHints implements HintSource {
 
   @Override
   public boolean isKafkaAway() {
+    return false;
+  }
+
+  @Override
+  public boolean hasAllHints() {
     return false;
   }
 

@@ -61,6 +61,11 @@ public final class KafkaHints implements HintSource {
   }
 
   @Override
+  public boolean hasAllHints() {
+    return !isKafkaAway();
+  }
+
+  @Override
   public void close() {
     consumers.forEach(
         (consumer, loop) -> {

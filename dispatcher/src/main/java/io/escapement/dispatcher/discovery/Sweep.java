@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ final class Sweep {
   private long nextSweepNanos;
   private long nextSearchNanos;
   private long intervalNanos;
+  private Supplier<@Nullable Duration> longestInterval = () -> null;
 
   Sweep(
       String queue,
@@ -59,6 +61,10 @@ final class Sweep {
     leases.rewind();
     nextSweepNanos = nanoClock.getAsLong();
     nextSearchNanos = nextSweepNanos;
+  }
+
+  void searchAtLeastEvery(Supplier<@Nullable Duration> interval) {
+    longestInterval = interval;
   }
 
   void searchNow() {
@@ -126,8 +132,11 @@ final class Sweep {
   void claimed(boolean searched, @Nullable Duration again) {
     if (searched || again != null) {
       nextSearchNanos =
-          nanoClock.getAsLong()
-              + (again == null ? intervalNanos : Math.min(intervalNanos, again.toNanos()));
+          nanoClock.getAsLong() + atMost(again, atMost(longestInterval.get(), intervalNanos));
     }
+  }
+
+  private static long atMost(@Nullable Duration limit, long nanos) {
+    return limit == null ? nanos : Math.min(nanos, limit.toNanos());
   }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +68,9 @@ public final class TaskFinder {
   private long earliestLoadNanos;
   private @Nullable String cursor;
 
+  /** The first transaction whose requests the next claim admits; 0 for none. */
+  private long requestsFrom;
+
   /** When the last turn began. What was due by then and is not claimed waits for room. */
   private long turnNanos;
 
@@ -102,7 +106,10 @@ public final class TaskFinder {
 
   /** Whether no task is known to be due, and no search is. */
   public boolean isEmpty() {
-    return hints.size() == 0 && backlog.size() == 0 && !sweep.isSearchDue(turnNanos);
+    return requestsFrom == 0
+        && hints.size() == 0
+        && backlog.size() == 0
+        && !sweep.isSearchDue(turnNanos);
   }
 
   void setSlots(Set<Integer> owned) {
@@ -117,6 +124,26 @@ public final class TaskFinder {
     earliestLoadNanos = nanoClock.getAsLong();
     cursor = null;
     sweep.rewind();
+  }
+
+  void searchAndLoad() {
+    sweep.searchNow();
+    timers.loadSoon();
+  }
+
+  void searchAtLeastEvery(Supplier<@Nullable Duration> interval) {
+    sweep.searchAtLeastEvery(interval);
+  }
+
+  /**
+   * Lets the next claim admit a transaction's requests. The slots also divide the transactions of
+   * other processes, so that a group makes one claim for each.
+   */
+  void requested(long transaction, boolean own) {
+    boolean mine = own || slots.contains(Math.floorMod(transaction, ALL_SLOTS.size()));
+    if (mine && transaction > 0 && settings.discovery() instanceof Discovery.Wheel) {
+      requestsFrom = requestsFrom == 0 ? transaction : Math.min(requestsFrom, transaction);
+    }
   }
 
   /** Ignores a hint for another dispatcher's slot, because that dispatcher gets the hint too. */
@@ -244,12 +271,16 @@ public final class TaskFinder {
   public boolean claim(ClaimRoom room, Function<NextClaim, NextClaim.Result> call) {
     long sentNanos = nanoClock.getAsLong();
     boolean search = sweep.isSearchDue(sentNanos);
-    boolean hasWork = hints.size() > 0 || backlog.isReady(room, sentNanos);
+    // Behind a backlog, a task gains nothing, and a large claim would keep the budgets locked.
+    long admitFrom = backlog.isReady(room, sentNanos) || room.tasks() == 0 ? 0 : requestsFrom;
+    requestsFrom = 0;
+    boolean hasWork = admitFrom != 0 || hints.size() > 0 || backlog.isReady(room, sentNanos);
     if (!search && (room.tasks() == 0 || !hasWork)) {
       return false;
     }
     DueHints.Batch batch =
         hints.take(Math.max(MIN_HINTED_TENANTS, room.tasks() / TASKS_PER_HINTED_TENANT));
+    search |= batch.tenants().remove(Hint.UNKNOWN_TENANT) != null;
     NextClaim next =
         new NextClaim(
             queue,
@@ -259,7 +290,8 @@ public final class TaskFinder {
             search,
             batch.hints().stream().map(Hint::task).toList(),
             batch.tenants(),
-            backlog.takeEnded());
+            backlog.takeEnded(),
+            admitFrom);
     NextClaim.Result result;
     try {
       result = call.apply(next);

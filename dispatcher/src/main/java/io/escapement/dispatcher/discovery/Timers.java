@@ -60,6 +60,10 @@ final class Timers {
     return nextLoad;
   }
 
+  void loadSoon() {
+    nextLoad = Instant.EPOCH;
+  }
+
   boolean isCompleteAt(Instant time) {
     return time.isBefore(completeUntil);
   }

@@ -22,7 +22,6 @@ import io.escapement.ingest.IngestConfig;
 import io.escapement.ingest.IngestException;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.Topics;
-import io.escapement.ledger.DueTasks;
 import io.escapement.ledger.Kind;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
@@ -30,10 +29,12 @@ import io.escapement.ledger.Migrator;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.wake.ProcessWakeUps;
+import io.escapement.ledger.wake.WakeUps;
 import io.escapement.relay.Relay;
 import io.escapement.relay.RelayConfig;
 import io.escapement.relay.RelayTuning;
-import io.escapement.runtime.DispatcherStarter;
+import io.escapement.startup.DispatcherStart;
 import io.escapement.views.Views;
 import java.net.BindException;
 import java.nio.file.Path;
@@ -46,6 +47,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the parts from the settings.
@@ -57,11 +59,25 @@ public final class Assembly {
 
   private final Config config;
   private final TopicNames topics;
-  private volatile DueTasks localHints = DueTasks.NONE;
+  private @Nullable WakeUps wakeUps;
 
   public Assembly(Config config) {
     this.config = config;
     this.topics = config.topics();
+  }
+
+  /** For parts in an application, which has the listener. */
+  Assembly(Config config, WakeUps wakeUps) {
+    this(config);
+    this.wakeUps = wakeUps;
+  }
+
+  /** Shared by the parts, so that they wake each other directly. */
+  private synchronized WakeUps wakeUps() {
+    if (wakeUps == null) {
+      wakeUps = new ProcessWakeUps(config.directLedger());
+    }
+    return wakeUps;
   }
 
   public Config config() {
@@ -95,7 +111,6 @@ public final class Assembly {
     }
   }
 
-  /** If this assembly has started a dispatcher, ingest passes due tasks directly to it. */
   public Part startIngest() {
     Optional<String> fault = IngestRules.holdTopicsFault(config);
     if (fault.isPresent()) {
@@ -109,7 +124,7 @@ public final class Assembly {
                     .withHoldTopics(Set.copyOf(config.names(Key.INGEST_HOLD_TOPICS))));
     Topics.require(config, List.of(topics.requests()));
     IngestLedger ledger = new IngestLedger(config.ledger());
-    ledger.announceTo(localHints);
+    ledger.announceTo(wakeUps());
     Optional<CommandConsumer> opened = Optional.empty();
     try {
       requireHealthy(AffectedPart.INGEST, ledger);
@@ -189,8 +204,9 @@ public final class Assembly {
     all.addAll(LegacyExtensions.channels());
     List<TaskHandler> allHandlers = new ArrayList<>(handlers);
     allHandlers.addAll(LegacyExtensions.handlers());
-    Dispatcher dispatcher = DispatcherStarter.start(config, allHandlers, all);
-    localHints = dispatcher.localHints();
+    Dispatcher dispatcher =
+        DispatcherStart.run(
+            config, allHandlers, all, List.of(), List.of(), false, wakeUps(), ledger -> {});
     JmxBean bean = JmxBean.dispatcher(topics.prefix(), dispatcher::stats);
     return new Part(
         "dispatcher",

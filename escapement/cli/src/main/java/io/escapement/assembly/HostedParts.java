@@ -4,6 +4,7 @@ import io.escapement.config.Config;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.wake.WakeUps;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ingest and the relay inside an application. The starter calls it across class loaders, so it has
- * only the JDK's types. Where {@code escapement server} would exit, a part is started again.
+ * only the JDK's types and {@link WakeUps}. Where {@code escapement server} would exit, a part is
+ * started again.
  */
 public final class HostedParts implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(HostedParts.class);
@@ -24,6 +26,7 @@ public final class HostedParts implements Runnable {
   private final Map<String, String> settings;
   private final Map<String, String> states;
   private final CompletableFuture<?> stop;
+  private final WakeUps wakeUps;
 
   /**
    * Starts nothing yet.
@@ -31,7 +34,11 @@ public final class HostedParts implements Runnable {
    * @param states receives for each part STARTING, FAILED or its own state, and then its troubles
    */
   public HostedParts(
-      Map<String, String> settings, Map<String, String> states, CompletableFuture<?> stop) {
+      Map<String, String> settings,
+      Map<String, String> states,
+      CompletableFuture<?> stop,
+      WakeUps wakeUps) {
+    this.wakeUps = wakeUps;
     this.settings = settings;
     this.states = states;
     this.stop = stop;
@@ -57,7 +64,7 @@ public final class HostedParts implements Runnable {
         Config config = Config.of(settings);
         new WaitingStart(config, name, role, stop)
             .run(
-                () -> start.apply(new Assembly(config)),
+                () -> start.apply(new Assembly(config, wakeUps)),
                 cause -> trouble(name, ProcessReport.WAITING, cause))
             .ifPresent(part -> watch(part, end));
       } catch (ClassNotFoundException | RuntimeException | Error e) {

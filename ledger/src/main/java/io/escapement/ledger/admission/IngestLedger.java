@@ -1,13 +1,13 @@
 package io.escapement.ledger.admission;
 
-import io.escapement.ledger.DueTasks;
-import io.escapement.ledger.DueTasks.DueTask;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
+import io.escapement.ledger.wake.WakeUpSender;
+import io.escapement.ledger.wake.WakeUps;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -16,15 +16,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Decides the records of requests topics. */
 public final class IngestLedger extends Ledger {
 
   private record Row(String decision, @Nullable String reason) {}
-
-  private record RowWithTask(Row row, @Nullable DueTask task) {}
 
   /**
    * The result of {@link #decideEnqueued}.
@@ -45,23 +47,15 @@ public final class IngestLedger extends Ledger {
   /** Which periodic calls may have work; see {@code internal_ingest_work}. */
   public record Work(boolean requests, boolean schedules, boolean behind, boolean commands) {}
 
+  private static final Logger LOG = LoggerFactory.getLogger(IngestLedger.class);
+
   private static final String FENCED = "fenced";
   private static final String HELD = "held";
 
   private static final String ADMIT = "escapement.admit(" + AdmitParameters.SQL + ", p_defer => ";
 
-  /** Follows the call of admit. Two arrays, by record, identify the tasks to look up. */
-  private static final String WITH_TASKS =
-      """
-      with ordinality a(decision, reason, n)
-        left join lateral escapement.due_task(
-          case when a.decision = 'accepted' then (?::text[])[a.n] end, (?::text[])[a.n]) t on true
-      order by a.n""";
-
-  /** Larger batches mean a backlog, in which a task gains nothing by an early hint. */
-  private static final int MAX_ANNOUNCED = 100;
-
-  private volatile DueTasks listener = DueTasks.NONE;
+  private volatile @Nullable WakeUps wakeUps;
+  private volatile Runnable onRecords = () -> {};
 
   public IngestLedger(LedgerConfig config) {
     super(config, Role.INGEST);
@@ -86,7 +80,14 @@ public final class IngestLedger extends Ledger {
 
   /** With {@code defer}, late requests wait until the caller releases them: {@link #catchUp}. */
   public Admission admit(AdmissionBatch batch, boolean defer) {
-    List<Row> rows = callAdmit(batch, ADMIT + defer + ") ");
+    List<Row> rows =
+        announcing(
+            () ->
+                sql.list(
+                    Row.class,
+                    "select decision, reason from " + ADMIT + defer + ")",
+                    AdmitParameters.arguments(batch)));
+    onRecords.run();
     if (!rows.isEmpty() && rows.get(0).decision().equals(FENCED)) {
       List<PartitionKey> fenced = new ArrayList<>();
       for (Row row : rows) {
@@ -102,42 +103,37 @@ public final class IngestLedger extends Ledger {
     return decided(batch, rows);
   }
 
-  /** From now on, the listener learns of the due tasks of small batches. */
-  public void announceTo(DueTasks dueTasks) {
-    listener = dueTasks;
+  /** From now on, admissions send their wake-ups after their commits, and first to this process. */
+  public void announceTo(WakeUps process) {
+    wakeUps = process;
   }
 
-  private List<Row> callAdmit(AdmissionBatch batch, String call) {
-    DueTasks told = listener;
-    List<Submission> all = batch.submissions();
-    if (all.size() > MAX_ANNOUNCED || all.stream().allMatch(one -> wanted(one, told) == null)) {
-      return sql.list(
-          Row.class, "select decision, reason from " + call, AdmitParameters.arguments(batch));
-    }
-    List<@Nullable String> sources = new ArrayList<>();
-    List<@Nullable String> ids = new ArrayList<>();
-    for (Submission one : all) {
-      Submission.Request request = wanted(one, told);
-      sources.add(request == null ? null : request.namespace());
-      ids.add(request == null ? null : request.id());
-    }
-    List<Object> arguments = new ArrayList<>(List.of(AdmitParameters.arguments(batch)));
-    arguments.add(Sql.array("text", sources));
-    arguments.add(Sql.array("text", ids));
-    List<RowWithTask> rows =
-        sql.list(
-            RowWithTask.class,
-            "select a.decision, a.reason, t.* from " + call + WITH_TASKS,
-            arguments.toArray());
-    List<DueTask> due = rows.stream().map(RowWithTask::task).filter(Objects::nonNull).toList();
-    if (!due.isEmpty()) {
-      told.admitted(due);
-    }
-    return rows.stream().map(RowWithTask::row).toList();
+  /** Those of {@link #announceTo}. */
+  public Optional<WakeUps> wakeUps() {
+    return Optional.ofNullable(wakeUps);
   }
 
-  private static Submission.@Nullable Request wanted(Submission one, DueTasks told) {
-    return one instanceof Submission.Request request && told.wants(request.kind()) ? request : null;
+  /** Runs an action after each batch of records and each command. */
+  public void afterRecords(Runnable action) {
+    onRecords = action;
+  }
+
+  private <T> T announcing(Supplier<T> admission) {
+    WakeUps local = wakeUps;
+    if (local == null) {
+      return admission.get();
+    }
+    StringBuilder taken = new StringBuilder();
+    T result = Sql.takingWakeUps(taken::append, admission);
+    if (!taken.isEmpty()) {
+      local.deliver(taken.toString());
+      try {
+        sql.one(String.class, WakeUpSender.SEND, taken.toString());
+      } catch (LedgerException e) {
+        LOG.debug("wake-ups were not sent", e);
+      }
+    }
+    return result;
   }
 
   /**
@@ -147,12 +143,14 @@ public final class IngestLedger extends Ledger {
    * @param waiting decides those that wait for room instead, as far as there is room now
    */
   public Enqueued decideEnqueued(@Nullable String since, boolean waiting, int limit) {
-    return sql.one(
-        Enqueued.class,
-        "select seen, more, snapshot from escapement.decide_enqueued(nullif(?, ''), ?, ?)",
-        Objects.requireNonNullElse(since, ""),
-        waiting,
-        limit);
+    return announcing(
+        () ->
+            sql.one(
+                Enqueued.class,
+                "select seen, more, snapshot from escapement.decide_enqueued(nullif(?, ''), ?, ?)",
+                Objects.requireNonNullElse(since, ""),
+                waiting,
+                limit));
   }
 
   /** {@code since} is as in {@link #decideEnqueued}. */
@@ -213,6 +211,8 @@ public final class IngestLedger extends Ledger {
    * @param tenant whose topic it is, and whose requests it may concern; null for the shared topic
    */
   public CommandAnswer command(CommandRecord commandRecord, @Nullable String tenant) {
-    return CommandCall.execute(sql, commandRecord, tenant);
+    CommandAnswer answer = CommandCall.execute(sql, commandRecord, tenant);
+    onRecords.run();
+    return answer;
   }
 }

@@ -106,7 +106,8 @@ public final class ApplicationCalls {
   /**
    * Reads a task's result, and never waits.
    *
-   * @param polling whether to fail if later calls in this transaction could not see the task end
+   * @param polling whether to ask for a wake-up at the task's end, and to fail if later calls in
+   *     this transaction could not see that end
    */
   public static Optional<StoredResult> result(
       Connection connection, RequestKey key, boolean polling) throws SQLException {
@@ -120,7 +121,8 @@ public final class ApplicationCalls {
                         else r.state end,
               r.result, r.failure
             from (values (?::text, ?::text, ?::text)) k (source, id, kind),
-              escapement.task_result(source, id, kind, ?::interval) r""",
+              escapement.%s(source, id, kind, ?::interval) r"""
+                .formatted(polling ? "internal_poll_result" : "task_result"),
             key.source(),
             key.eventId(),
             key.kind(),

@@ -69,7 +69,7 @@ public final class ClaimCalls {
       """
       select %s, %s, (progress).cursor::text, %s
       from escapement.internal_claim(?, ?, ?, ?, ?, ?, (?, ?, ?, ?, ?, ?, null, null)::escapement.claim_room,
-        ?::text::escapement.claim_cursor, ?, ?, ?, ?, ?)"""
+        ?::text::escapement.claim_cursor, ?, ?::int8[] || escapement.internal_admit_requests(nullif(?, 0)), ?, ?, ?)"""
           .formatted(
               TASK_ROW,
               attributes("backlog", "tenant kind channel limit_scope wait_micros"),
@@ -144,6 +144,7 @@ public final class ClaimCalls {
             next.cursor(),
             next.search(),
             Sql.array("int8", next.hinted()),
+            next.requestsFrom(),
             Sql.array("text", next.tenants().keySet()),
             Sql.array("int8", next.tenants().values().stream().map(ClaimCalls::micros).toList()),
             Sql.array("text", next.ended()));

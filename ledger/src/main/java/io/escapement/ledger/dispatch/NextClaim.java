@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  *     ClaimAnswer.NotVisible}
  * @param tenants tenants whose lanes are read, each from a due time on
  * @param ended tenants whose tasks have ended, so that their limits may have room
+ * @param requestsFrom unless it is 0, the claim first admits a few requests that this transaction
+ *     or a later one has enqueued, and reads the lanes of their tasks
  */
 public record NextClaim(
     String queue,
@@ -25,7 +27,21 @@ public record NextClaim(
     boolean search,
     Collection<Long> hinted,
     Map<String, Instant> tenants,
-    Collection<String> ended) {
+    Collection<String> ended,
+    long requestsFrom) {
+
+  /** A claim that admits nothing. */
+  public NextClaim(
+      String queue,
+      WorkFilter work,
+      ClaimRoom room,
+      @Nullable String cursor,
+      boolean search,
+      Collection<Long> hinted,
+      Map<String, Instant> tenants,
+      Collection<String> ended) {
+    this(queue, work, room, cursor, search, hinted, tenants, ended, 0);
+  }
 
   /** What the ledger has done. */
   public record Result(List<ClaimAnswer> answers, List<Backlog> backlog, Progress progress) {}

@@ -3,14 +3,12 @@ package io.escapement.ledger.loop;
 import io.escapement.ledger.Texts;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats a body on a daemon thread until it is stopped; {@link Loops} starts it. After an
+ * Repeats a body on a {@link LoopThread} until it is stopped; {@link Loops} starts it. After an
  * exception or Error the body is retried. The failure is reported for a while longer, so that one
  * that comes back every few turns does not seem to be over. Thread-safe.
  */
@@ -49,19 +47,30 @@ public final class Loop implements AutoCloseable {
 
   private final Body body;
   private final LongSupplier nanoClock;
-  private final Semaphore wakes = new Semaphore(0);
-  private final Thread thread;
+  private final String name;
+  private final LoopThread.Place place;
+  private volatile boolean interrupted;
   private volatile boolean stopping;
   private volatile Optional<Failure> last = Optional.empty();
 
-  Loop(String name, Duration delay, Body body, LongSupplier nanoClock) {
+  Loop(String name, LoopThread thread, Body body, LongSupplier nanoClock) {
+    this.name = name;
     this.body = body;
     this.nanoClock = nanoClock;
-    this.thread = Thread.ofPlatform().daemon().name(name).unstarted(() -> run(delay));
+    this.place = thread.placeFor(this);
   }
 
-  void start() {
-    thread.start();
+  void start(Duration delay) {
+    place.start(delay);
+  }
+
+  boolean isStopping() {
+    return stopping;
+  }
+
+  /** The last turn has left the thread interrupted. */
+  void interrupted() {
+    interrupted = true;
   }
 
   /** 0 if the last turn has succeeded. */
@@ -76,20 +85,20 @@ public final class Loop implements AutoCloseable {
 
   /** Ends the current or the next pause. */
   public void runSoon() {
-    wakes.release();
+    place.wake();
   }
 
   /** Lets the loop end after its current turn; does not wait for it. */
   public void stop() {
     stopping = true;
-    wakes.release();
+    place.wake();
     body.wakeUp();
   }
 
   /** Like {@link #stop}, and interrupts the current turn. */
   public void stopNow() {
     stop();
-    thread.interrupt();
+    place.interrupt();
   }
 
   @Override
@@ -101,42 +110,39 @@ public final class Loop implements AutoCloseable {
   public void close(Duration limit) {
     stop();
     if (!awaitEnd(limit)) {
-      thread.interrupt();
-      LOG.warn("{} did not stop within {}", thread.getName(), limit);
+      place.interrupt();
+      LOG.warn("{} did not stop within {}", name, limit);
     }
   }
 
   /** Returns false after the time limit, or if the caller is interrupted. */
   public boolean awaitEnd(Duration limit) {
     try {
-      return thread.join(limit);
+      return place.awaitEnd(limit);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
     }
   }
 
-  private void run(Duration delay) {
+  /** Returns the pause before the next turn; empty if the loop has finished. */
+  Optional<Duration> takeTurn() {
+    Optional<Duration> pause = Optional.empty();
     try {
-      Optional<Duration> pause = Optional.of(delay);
-      while (pause.isPresent() && await(pause.get())) {
-        pause = runOnce();
+      if (Thread.interrupted() || interrupted) {
+        throw new InterruptedException();
       }
+      pause = stopping ? Optional.empty() : runOnce();
     } catch (InterruptedException e) {
       if (!stopping) {
         failed(e);
       }
     } finally {
-      body.finish();
+      if (pause.isEmpty()) {
+        body.finish();
+      }
     }
-  }
-
-  /** Returns false if the loop is stopped. */
-  private boolean await(Duration pause) throws InterruptedException {
-    if (wakes.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      wakes.drainPermits();
-    }
-    return !stopping;
+    return pause;
   }
 
   /** Returns the pause before the next turn; empty if there is none. */
@@ -157,11 +163,11 @@ public final class Loop implements AutoCloseable {
     int inRow = failuresInRow() + 1;
     // First, because reporting needs memory, which may have run out.
     Optional<Duration> pause = body.onFailure(e, inRow);
-    LOG.debug("{}", thread.getName(), e);
+    LOG.debug("{}", name, e);
     if (!stopping) {
       String message = Texts.oneLine(e);
       if (!failure().equals(Optional.of(message))) {
-        LOG.warn("{} failed: {}", thread.getName(), message);
+        LOG.warn("{} failed: {}", name, message);
       }
       last = Optional.of(new Failure(message, nanoClock.getAsLong(), inRow));
     }

@@ -19,6 +19,7 @@ public final class Loops {
 
   private final LongSupplier nanoClock;
   private final Map<String, Loop> byName = new ConcurrentHashMap<>();
+  private final Map<String, LoopThread> shared = new ConcurrentHashMap<>();
 
   public Loops(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -30,9 +31,21 @@ public final class Loops {
   }
 
   public Loop startAfter(Duration delay, String name, Loop.Body body) {
-    Loop loop = new Loop(name, delay, body, nanoClock);
+    return start(new LoopThread(name), delay, name, body);
+  }
+
+  /**
+   * Starts a loop that takes turns with others on a thread with this name. So they also share a
+   * connection. A turn must not wait for work, and may be late by the turns of the others.
+   */
+  public Loop startOn(String thread, Duration delay, String name, Loop.Body body) {
+    return start(shared.computeIfAbsent(thread, LoopThread::new), delay, name, body);
+  }
+
+  private Loop start(LoopThread thread, Duration delay, String name, Loop.Body body) {
+    Loop loop = new Loop(name, thread, body, nanoClock);
     byName.put(name, loop);
-    loop.start();
+    loop.start(delay);
     return loop;
   }
 

@@ -18,7 +18,7 @@ class LoopTest {
   private final TestClock clock = TestClock.manual();
   private final Loops loops = new Loops(clock);
   private final List<Thread> turns = new CopyOnWriteArrayList<>();
-  private final Loop unstarted = new Loop("loop", Duration.ZERO, this::body, clock);
+  private final Loop unstarted = new Loop("loop", new LoopThread("loop"), this::body, clock);
   private boolean failing = true;
 
   @Test
@@ -94,6 +94,41 @@ class LoopTest {
     loop.stopNow();
     assertThat(loop.awaitEnd(HOUR)).isTrue();
     assertThat(loops.troubles()).isEmpty();
+  }
+
+  @Test
+  void loopsOfOneThreadTakeTurnsAndOneEndsWithoutTheOther() {
+    CountDownLatch blocked = new CountDownLatch(1);
+    Loop busy =
+        loops.startOn(
+            "shared",
+            Duration.ZERO,
+            "busy",
+            () -> {
+              turns.add(Thread.currentThread());
+              return blocked.getCount() == 0 ? HOUR : Duration.ZERO;
+            });
+    await().until(() -> !turns.isEmpty());
+    Loop blocking =
+        loops.startOn(
+            "shared",
+            Duration.ZERO,
+            "blocking",
+            () -> {
+              turns.add(Thread.currentThread());
+              blocked.countDown();
+              new CountDownLatch(1).await();
+              return HOUR;
+            });
+    await().until(() -> blocked.getCount() == 0);
+
+    int before = turns.size();
+    blocking.stopNow();
+    await().until(() -> turns.size() > before);
+    busy.close();
+
+    assertThat(loops.troubles()).isEmpty();
+    assertThat(turns).allMatch(turns.getFirst()::equals).noneMatch(Thread::isAlive);
   }
 
   private Duration body() {

@@ -7,6 +7,7 @@ import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.dispatcher.Dispatcher;
 import io.escapement.dispatcher.DispatcherException;
+import io.escapement.ledger.wake.ProcessWakeUps;
 import io.escapement.startup.DispatcherStart;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
@@ -80,6 +81,7 @@ public final class DispatcherStarter {
         kinds,
         List.copyOf(interceptors),
         false,
+        new ProcessWakeUps(config.directLedger()),
         ledger -> {
           if (inCode) {
             ledger.missingParts().ifPresent(LOG::warn);

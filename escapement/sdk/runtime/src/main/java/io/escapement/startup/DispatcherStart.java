@@ -24,6 +24,7 @@ import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.RecordCalls;
+import io.escapement.ledger.wake.WakeUps;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.TypedHandler;
 import java.nio.file.Path;
@@ -117,6 +118,7 @@ public final class DispatcherStart {
       Collection<? extends DeclaredKind<?>> kinds,
       List<TaskInterceptor> interceptors,
       boolean publishes,
+      WakeUps wakeUps,
       Consumer<DispatchLedger> first) {
     List<DeclaredKind<?>> declared = declaredKinds(handlers, kinds);
     Map<String, String> renamed = formerNames(declared, handlers);
@@ -166,6 +168,7 @@ public final class DispatcherStart {
           ownHandlers,
           allChannels,
           new DispatcherOptions(interceptors, renamed, follower),
+          wakeUps,
           queue -> checks.pending(queue, withKafka));
     } catch (RuntimeException | Error e) {
       allChannels.close();

@@ -5,6 +5,7 @@ import io.escapement.ledger.application.ApplicationCalls;
 import io.escapement.ledger.application.LedgerTime;
 import io.escapement.ledger.application.RequestKey;
 import io.escapement.ledger.application.StoredResult;
+import io.escapement.ledger.wake.TaskEnds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -106,23 +107,27 @@ final class ConnectionTasks implements Tasks {
     DeclaredKind<?> kind = application.kind(type);
     String text = Arguments.id(id);
     long startNanos = System.nanoTime();
-    for (Duration pause = FIRST_PAUSE; ; pause = shorter(pause.multipliedBy(2), LONGEST_PAUSE)) {
-      // Each time, because the request may yet arrive under a former name.
-      RequestKey key = interruptibly(() -> TaskNames.of(kind, text, lender).key());
-      StoredResult stored =
-          interruptibly(() -> call("wait for", kind, on -> ApplicationCalls.result(on, key, true)))
-              .orElse(null);
-      if (stored != null && stored.state().equals("DONE")) {
-        return kind.readResult(stored.result(), as);
+    try (TaskEnds ends = new TaskEnds()) {
+      for (Duration pause = FIRST_PAUSE; ; pause = shorter(pause.multipliedBy(2), LONGEST_PAUSE)) {
+        // Each time, because the request may yet arrive under a former name.
+        RequestKey key = interruptibly(() -> TaskNames.of(kind, text, lender).key());
+        ends.watch(key.source(), key.eventId());
+        StoredResult stored =
+            interruptibly(
+                    () -> call("wait for", kind, on -> ApplicationCalls.result(on, key, true)))
+                .orElse(null);
+        if (stored != null && stored.state().equals("DONE")) {
+          return kind.readResult(stored.result(), as);
+        }
+        if (stored != null && WITHOUT_RESULT.contains(stored.state())) {
+          throw new TaskException(describe(key, stored), null);
+        }
+        Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
+        if (!left.isPositive()) {
+          throw new TimeoutException("after " + timeout + ", " + describe(key, stored));
+        }
+        ends.pause(shorter(pause, left));
       }
-      if (stored != null && WITHOUT_RESULT.contains(stored.state())) {
-        throw new TaskException(describe(key, stored), null);
-      }
-      Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
-      if (!left.isPositive()) {
-        throw new TimeoutException("after " + timeout + ", " + describe(key, stored));
-      }
-      Thread.sleep(shorter(pause, left));
     }
   }
 

@@ -2,6 +2,7 @@ package io.escapement.boot;
 
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.ledger.wake.WakeUps;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -17,10 +18,12 @@ public final class ApplicationServer implements SmartLifecycle {
   private record Run(CompletableFuture<Boolean> stop, CompletableFuture<Void> ended) {}
 
   private final Map<String, String> settings;
+  private final WakeUps wakeUps;
   private final Map<String, String> states = new ConcurrentSkipListMap<>();
   private volatile @Nullable Run run;
 
-  public ApplicationServer(Config config) {
+  public ApplicationServer(Config config, WakeUps wakeUps) {
+    this.wakeUps = wakeUps;
     settings = config.values();
     for (Key key : Key.values()) {
       if (config.isDefault(key)) {
@@ -48,8 +51,8 @@ public final class ApplicationServer implements SmartLifecycle {
           loader
               .loadClass("io.escapement.assembly.HostedParts")
               .asSubclass(Runnable.class)
-              .getConstructor(Map.class, Map.class, CompletableFuture.class)
-              .newInstance(settings, states, stop);
+              .getConstructor(Map.class, Map.class, CompletableFuture.class, WakeUps.class)
+              .newInstance(settings, states, stop, wakeUps);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("escapement-server must have the version of the starter", e);
     }

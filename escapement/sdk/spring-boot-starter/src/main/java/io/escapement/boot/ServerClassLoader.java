@@ -35,12 +35,14 @@ final class ServerClassLoader extends ClassLoader {
   private static final ClassLoader APPLICATION = ServerClassLoader.class.getClassLoader();
 
   /**
-   * Logs, meters, and the types that Kafka passes to SASL providers, of which a JVM has one set.
+   * Logs, meters, wake-ups, and the types that Kafka passes to SASL providers, of which a JVM has
+   * one set.
    */
   private static final Pattern SHARED =
       Pattern.compile(
           "(org.slf4j|io.micrometer)\\..*|org.apache.kafka.common.security.\\w+.(AuthenticateCallbackHandler"
-              + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)");
+              + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)"
+              + "|io.escapement.ledger.wake.WakeUps");
 
   /** One per JVM. The JDBC driver registers itself, so a loader is never garbage-collected. */
   private static @Nullable ServerClassLoader instance;

@@ -142,6 +142,7 @@ public final class ApplicationDispatcher implements SmartLifecycle {
                                 kinds,
                                 tasks.interceptors(),
                                 tasks.publishes(),
+                                tasks.wakeUps().ofProcess(),
                                 this::prepare)));
     failure = null;
   }

@@ -56,6 +56,7 @@ final class ApplicationTasks implements SmartLifecycle {
   private final SingletonSupplier<JdbcTasks> jdbc;
   private final SingletonSupplier<Tracing> tracing;
 
+  private final ApplicationWakeUps wakeUps;
   private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Map<Class<?>, DeclaredKind<?>> kinds;
   private volatile @Nullable ApplicationChannels channels;
@@ -74,6 +75,9 @@ final class ApplicationTasks implements SmartLifecycle {
                 TaskSettings.builder(context, BeanMethod.findAll(context.getBeanFactory()))
                     .build());
     this.tracing = SingletonSupplier.of(() -> TracingSettings.of(context));
+    this.wakeUps =
+        new ApplicationWakeUps(
+            () -> context.getBean(Config.class), () -> database().withAutoCommit());
   }
 
   Tasks newTasks() {
@@ -124,6 +128,10 @@ final class ApplicationTasks implements SmartLifecycle {
 
   ApplicationDatabase database() {
     return database.obtain();
+  }
+
+  ApplicationWakeUps wakeUps() {
+    return wakeUps;
   }
 
   Tracing tracing() {
@@ -215,6 +223,7 @@ final class ApplicationTasks implements SmartLifecycle {
         declare(found.values(), methods);
       }
     }
+    wakeUps.start();
     running = true;
   }
 
@@ -311,6 +320,7 @@ final class ApplicationTasks implements SmartLifecycle {
   @Override
   public void stop() {
     running = false;
+    wakeUps.stop();
   }
 
   @Override

@@ -95,8 +95,8 @@ public class EscapementAutoConfiguration {
 
   @Bean
   @ConditionalOnBooleanProperty(ApplicationServer.ENABLED)
-  ApplicationServer escapementServer(Config config) {
-    return new ApplicationServer(config);
+  ApplicationServer escapementServer(Config config, ApplicationTasks tasks) {
+    return new ApplicationServer(config, tasks.wakeUps().ofProcess());
   }
 
   @Bean

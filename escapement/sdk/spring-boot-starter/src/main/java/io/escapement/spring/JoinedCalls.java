@@ -51,7 +51,7 @@ final class JoinedCalls {
     try {
       Connection connection = lender.borrow();
       try {
-        return call.apply(connection);
+        return application.wakeUps().afterCommitOf(connection, () -> call.apply(connection));
       } finally {
         lender.giveBack(connection);
       }
@@ -77,6 +77,7 @@ final class JoinedCalls {
               + " such calls leave the handlers none; call it outside of @Transactional (logged once)",
           TransactionSynchronizationManager.getCurrentTransactionName());
     }
+    application.wakeUps().listen();
     return new Lender(application.database(), true);
   }
 

@@ -93,7 +93,10 @@ final class SpringTransactions implements TransactionRunner {
     status.flush();
     // A listener that waits for the commit may hold entities and change them.
     if (TransactionSynchronizationManager.getSynchronizations().stream()
-        .allMatch(EndedTransactions.EndMark.class::isInstance)) {
+        .allMatch(
+            one ->
+                one instanceof EndedTransactions.EndMark
+                    || one instanceof ApplicationWakeUps.AfterCommit)) {
       EntityManagers.detachEntities();
     }
   }

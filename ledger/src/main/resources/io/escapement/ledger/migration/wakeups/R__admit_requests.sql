@@ -3,17 +3,19 @@
 -- transaction, and commit soon: other admissions wait for it. It leaves the requests to ingest if it
 -- would have to wait for a lock, and after any error, which ingest then reports.
 create or replace function escapement.internal_admit_requests(p_xact bigint) returns bigint[]
-language plpgsql security definer set search_path = escapement, pg_temp set lock_timeout = '5ms' as $$
+language plpgsql strict security definer set search_path = escapement, pg_temp set lock_timeout = '5ms' as $$
 declare
   c_most_requests constant int := 8;
   v_nothing text;
 begin
-  if p_xact is null or current_setting('transaction_isolation') <> 'read committed' then
+  if current_setting('transaction_isolation') <> 'read committed' then
     return '{}';
   end if;
   begin
     if (decide_enqueued(concat(p_xact, ':', p_xact, ':'), false, c_most_requests)).seen = 0 then
       return '{}';
+    elsif coalesce(current_setting('escapement.wake_ups', true), '') = '' then
+      perform take_key_events(c_most_requests); -- only then has a task with a key a due time
     end if;
   exception when others then
     return '{}';

@@ -1,0 +1,30 @@
+package io.escapement.ledger.wake;
+
+import java.util.function.BiPredicate;
+
+/**
+ * The wake-ups that reach one process, as lines for {@link WakeUp#parse}. Any may be lost, repeated
+ * or forged. Thread-safe.
+ *
+ * <p>An application shares it with the class loader of its embedded server, so it has only the
+ * JDK's types.
+ */
+public interface WakeUps {
+  /**
+   * Passes wake-ups to a receiver, until the result is run.
+   *
+   * @param receiver gets a line, and whether it comes from this process. It returns whether it will
+   *     admit the line's requests at once. It must not block
+   */
+  Runnable subscribe(BiPredicate<String, Boolean> receiver);
+
+  /**
+   * Passes on the wake-ups of a transaction that this process has committed.
+   *
+   * @return whether a receiver will admit its requests at once
+   */
+  boolean deliver(String lines);
+
+  /** Whether the wake-ups of other processes arrive. */
+  boolean isListening();
+}
