@@ -5017,10 +5017,10 @@ requests are returned.
 
 function escapement.internal_admit_requests(p_xact bigint)
   returns bigint[]
-  language plpgsql, volatile, parallel unsafe, security definer
+  language plpgsql, volatile, parallel unsafe, strict, security definer
   set lock_timeout=5ms
   set search_path=escapement, pg_temp
-  body fefa1aab1ad8c5bc22e62f963f98072e
+  body 7310cb01ee16358837be79540c58a816
 grant execute to escapement_dispatcher
 comment Decides a few requests that were enqueued in the transaction p_xact or later, so that the caller can
 claim their tasks in the same transaction. Returns those tasks. Call it before anything else in that

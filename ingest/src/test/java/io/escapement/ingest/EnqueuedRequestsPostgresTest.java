@@ -34,6 +34,41 @@ class EnqueuedRequestsPostgresTest {
   }
 
   @Test
+  void withWakeUpsItPollsOnlyForASecondAfterEach() {
+    listening = true;
+    assertThat(requests.runOnce()).hasSeconds(20);
+
+    assertThat(requests.woken(false)).isTrue();
+    assertThat(requests.runOnce()).hasMillis(25);
+    clock.advance(Duration.ofSeconds(1));
+    assertThat(requests.runOnce()).hasSeconds(19);
+  }
+
+  @Test
+  void dispatchersGetAHeadStartOnDueRequests() {
+    requests.runOnce();
+    db.execute("select escapement.enqueue('/app', 'a', 'work', 'a', 'acme')");
+
+    assertThat(requests.woken(true)).isTrue();
+    assertThat(requests.runOnce()).hasMillis(25);
+    assertThat(db.number("select count(*) from escapement.task")).isZero();
+
+    assertThat(requests.woken(true)).as("further ones don't extend it").isFalse();
+    requests.runOnce();
+    assertThat(db.number("select count(*) from escapement.task")).isOne();
+  }
+
+  @Test
+  void underLoadWakeUpsWaitForTheNextPoll() {
+    db.execute("select escapement.enqueue_all('/app', '{a,b,c,d}', 'work', '{a,b,c,d}', 'acme')");
+    assertThat(requests.runOnce()).hasMillis(25);
+    assertThat(requests.woken(false)).isFalse();
+
+    requests.runOnce();
+    assertThat(requests.woken(false)).isTrue();
+  }
+
+  @Test
   void theTaskBehindACancelledOneGetsItsDueTime() {
     db.execute(
         """

@@ -44,6 +44,18 @@ class JobWatchPostgresTest {
   }
 
   @Test
+  void itAsksOnceASecondOnlyWhileNothingHappensAndWakeUpsArrive() {
+    listening = true;
+    assertThat(watch.runOnce()).hasMillis(250);
+    clock.advance(Duration.ofMinutes(1));
+    assertThat(watch.runOnce()).hasSeconds(1);
+
+    assertThat(watch.noteActivity()).isTrue();
+    assertThat(watch.noteActivity()).isFalse();
+    assertThat(watch.runOnce()).hasMillis(250);
+  }
+
+  @Test
   void soIsOneWhoseTransactionWasOpenAtTheLastDecision() {
     try (OwnerSession application = new OwnerSession(db)) {
       application.run("begin; " + ENQUEUE);

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.wake.ProcessWakeUps;
+import io.escapement.ledger.wake.WakeUps;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -26,6 +29,33 @@ class LedgerIngestPostgresTest {
       await().untilAsserted(() -> assertThat(db.column(processes)).containsExactly("RUNNING"));
     }
     assertThat(db.column(processes)).isEmpty();
+  }
+
+  /** The clock stands still, and the job watch sees no work. */
+  @Test
+  void aWakeUpMakesItDecide() {
+    db.execute(
+        """
+        create or replace function escapement.internal_ingest_work(p_since text, out requests boolean,
+          out schedules boolean, out behind boolean, out commands boolean)
+        language sql as $$ select false, false, false, false $$;
+        create sequence turns;
+        create or replace function escapement.decide_enqueued(p_since text, p_waiting boolean,
+          p_limit int, p_refused text default null, out seen int, out more boolean, out snapshot text)
+        language sql security definer as $$ select 0, nextval('public.turns') < 0, null $$""");
+    IngestLedger ledger = db.ingest();
+    WakeUps wakeUps = new ProcessWakeUps(db.config());
+    ledger.announceTo(wakeUps);
+    try (LedgerIngest ingest = new LedgerIngest(ledger, 100, TestClock.manual())) {
+      ingest.start();
+      await().until(wakeUps::isListening);
+
+      db.execute("select escapement.enqueue('/app', 'a', 'work', 'a', 'acme', now() + '1 day')");
+
+      // An idle ingest makes one call in 20 seconds.
+      await().until(() -> db.number("select last_value from turns") > 20);
+    }
+    assertThat(wakeUps.isListening()).isFalse();
   }
 
   @Test

@@ -1,0 +1,151 @@
+package io.escapement.dispatcher;
+
+import static io.escapement.dispatcher.DispatcherFixture.timed;
+import static io.escapement.ledger.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.escapement.api.Task;
+import io.escapement.dispatcher.discovery.InProcessHints;
+import io.escapement.dispatcher.discovery.WakeUpHints;
+import io.escapement.ledger.TestClock;
+import io.escapement.ledger.wake.ProcessWakeUps;
+import io.escapement.ledger.wake.WakeUps;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** No ingest runs and the dispatcher's clock stands still, so only a wake-up starts a task. */
+class DispatcherWakeUpsPostgresTest {
+
+  private static final String ENQUEUE =
+      """
+      select setval('escapement.next_wake_up', 1),
+        escapement.enqueue('/app', '%s', 'work', 'a', 'acme')""";
+
+  @TempDir static Path directory;
+
+  private final TestClock clock = TestClock.manual();
+  private final List<String> heard = new CopyOnWriteArrayList<>();
+  private DispatcherFixture fixture;
+  private WakeUps wakeUps;
+  private Runnable unsubscribe;
+  private Dispatcher dispatcher;
+
+  @BeforeEach
+  void start() {
+    fixture = new DispatcherFixture(directory);
+    wakeUps = new ProcessWakeUps(fixture.db.config());
+    unsubscribe = wakeUps.subscribe((line, own) -> !heard.add(line));
+    await().until(() -> heard.contains("listening"));
+    fixture.submit(1, i -> request("first"));
+    DispatcherConfig config = timed(fixture.config(), Duration.ofHours(1), Duration.ofMinutes(30));
+    dispatcher =
+        Dispatcher.start(
+            config,
+            fixture.db.dispatcher(config.ledger()),
+            new Handlers(List.of(DispatcherFixture.handler(Task::data))),
+            new Channels(List.of()),
+            DispatcherOptions.NONE,
+            new WakeUpHints(new InProcessHints(), wakeUps),
+            clock);
+    awaitDone("first");
+  }
+
+  @AfterEach
+  void close() {
+    dispatcher.close();
+    unsubscribe.run();
+    fixture.close();
+  }
+
+  @Test
+  void aCommittedRequestIsAdmittedByTheClaimOfItsTask() {
+    fixture.db.execute(
+        ENQUEUE.formatted("silent") + "; select escapement.internal_take_wake_ups()");
+    fixture.db.execute(ENQUEUE.formatted("woken"));
+
+    awaitDone("first", "woken");
+    assertThat(fixture.db.column("select event_id from escapement.enqueued"))
+        .as("the control")
+        .containsExactly("silent");
+  }
+
+  @Test
+  void aProcessWakesItsOwnDispatcherWithoutANotification() {
+    String lines =
+        fixture
+            .db
+            .column(
+                "select escapement.internal_take_wake_ups() from (%s offset 0) e"
+                    .formatted(ENQUEUE.formatted("own")))
+            .getFirst();
+
+    assertThat(wakeUps.deliver(lines.replace("default", "other"))).isFalse();
+    assertThat(wakeUps.deliver(lines)).isTrue();
+
+    awaitDone("first", "own");
+  }
+
+  @Test
+  void aTaskOfAnotherProcessGetsATimerAndManyTasksASearch() {
+    fixture.submit(1, i -> request("later").dueAt(Instant.now().plusSeconds(1_800)));
+    await().until(() -> heard.stream().anyMatch(line -> line.matches("tasks .*:\\d{7}")));
+    fixture.submit(300, i -> request("many-" + i));
+
+    await().until(() -> dispatcher.stats().done() == 301);
+    assertThat(heard).contains("tasks default");
+  }
+
+  @Test
+  void aDroppedWakeUpCostsASecond() {
+    fixture.db.execute("alter table escapement.wake_up disable trigger user");
+    try {
+      fixture.submit(1, i -> request("dropped"));
+    } finally {
+      fixture.db.execute("alter table escapement.wake_up enable trigger user");
+    }
+    await()
+        .until(
+            () -> {
+              clock.advance(Duration.ofMillis(200));
+              return dispatcher.stats().done() == 2;
+            });
+  }
+
+  @Test
+  void forgedWakeUpsDoNoHarm() {
+    for (String line :
+        List.of(
+            "tasks default -1:-1:-9223372036854775808:0 1:0:9223372036854775807:0",
+            "tasks default 99:0:0:0",
+            "requests 9223372036854775807 default",
+            "requests -1 default")) {
+      fixture.db.execute("select escapement.internal_send_wake_ups('" + line + "')");
+      await().until(() -> heard.contains(line));
+    }
+    await()
+        .until(
+            () -> {
+              fixture.db.execute(ENQUEUE.formatted("real"));
+              return dispatcher.stats().done() == 2;
+            });
+    assertThat(dispatcher.stats().troubles()).isEmpty();
+  }
+
+  private void awaitDone(String... ids) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(
+                        fixture.db.column(
+                            "select event_id from escapement.intent i join escapement.effect e on e.task_id = i.first_task"))
+                    .containsExactlyInAnyOrder(ids));
+  }
+}

@@ -1,0 +1,315 @@
+package io.escapement.ledger.wake;
+
+import static io.escapement.ledger.Requests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.escapement.ledger.OwnerSession;
+import io.escapement.ledger.Sql;
+import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.admission.IngestLedger;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Which commits send which wake-ups. */
+class WakeUpsPostgresTest {
+
+  private static final String IDLE = "select setval('next_wake_up', 1); ";
+  private static final String ENQUEUE =
+      IDLE + "select enqueue('/app', random()::text, 'work', 'a', 'acme'); ";
+  private static final String XACT = "select pg_current_xact_id()";
+  private static final String FETCH = "select event_id from worker_fetch('w', 'default', 10)";
+
+  @RegisterExtension private final TestLedger db = TestLedger.reused();
+  private OwnerSession sql;
+  private Notifications heard;
+
+  @BeforeEach
+  void listen() throws SQLException {
+    sql = new OwnerSession(db);
+    heard = new Notifications(db);
+  }
+
+  @AfterEach
+  void close() throws SQLException {
+    sql.close();
+    heard.close();
+  }
+
+  @Test
+  void aCommitNamesItsTransactionAndTheQueuesOfItsDueRequests() throws SQLException {
+    long xact = sql.number("begin; " + ENQUEUE + ENQUEUE + XACT);
+    assertThat(heard.take()).isEmpty();
+    sql.run("commit");
+    assertThat(heard.take()).containsExactly("requests " + xact + " default");
+
+    xact =
+        sql.number(
+            IDLE
+                + "select enqueue('/app', 'later', 'work', 'a', 'acme', now() + '1 day'); "
+                + XACT);
+    assertThat(heard.take()).containsExactly("requests " + xact);
+    assertThat(db.number("select count(*) from escapement.wake_up")).isZero();
+  }
+
+  @Test
+  void aRollbackSendsNothingAndLeavesTheNextWakeUpAlone() throws SQLException {
+    sql.run("begin; " + ENQUEUE + "rollback");
+    sql.run("begin; savepoint s; " + ENQUEUE + "rollback to s; commit");
+    assertThat(heard.take()).isEmpty();
+
+    sql.run("begin; savepoint s; " + ENQUEUE + "rollback to s; " + ENQUEUE + "commit");
+    assertThat(heard.take()).hasSize(1);
+  }
+
+  /** The limit's state is set in the statement that reads it, so no time passes in between. */
+  @Test
+  void beyondTheRateNothingIsSentUnlessTheClockWasSetBack() throws SQLException {
+    String enqueue =
+        """
+        select enqueue('/app', setval('next_wake_up', to_micros(clock_timestamp() + '%s'))::text,
+          'work', 'a', 'acme')""";
+    sql.run(enqueue.formatted("1 second"));
+    assertThat(heard.take()).isEmpty();
+
+    sql.run(enqueue.formatted("1 hour"));
+    assertThat(heard.take()).hasSize(1);
+    assertThat(
+            sql.run(
+                """
+                select from_micros(last_value) - enqueued_at between '10 milliseconds' and '1 minute'
+                from next_wake_up, enqueued order by id desc limit 1"""))
+        .containsExactly("t");
+  }
+
+  @Test
+  void aCommitDropsItsWakeUpInsteadOfWaitingForAnotherThatNotifies() throws SQLException {
+    try (OwnerSession other = new OwnerSession(db)) {
+      long open = other.number("begin; " + ENQUEUE + XACT);
+      sql.run(ENQUEUE);
+      assertThat(heard.take()).as("an open transaction is no obstacle").hasSize(1);
+
+      other.run("set constraints all immediate"); // as at the start of its commit
+      sql.run(ENQUEUE);
+      other.run("commit");
+      assertThat(heard.take()).containsExactly("requests " + open + " default");
+    }
+  }
+
+  @Test
+  void aCommitWithAShortLockTimeoutSendsNothing() throws SQLException {
+    sql.run("begin; set local lock_timeout = '100ms'; " + ENQUEUE + "commit");
+    assertThat(heard.take()).isEmpty();
+    sql.run("begin; set local lock_timeout = '5s'; " + ENQUEUE + "commit");
+    assertThat(heard.take()).hasSize(1);
+  }
+
+  @Test
+  void serializableTransactionsDontConflict() {
+    try (OwnerSession other = new OwnerSession(db)) {
+      sql.run("begin isolation level serializable; " + ENQUEUE);
+      other.run("begin isolation level serializable; " + ENQUEUE);
+      sql.run("commit");
+      other.run("commit");
+    }
+    assertThat(db.number("select count(*) from escapement.enqueued")).isEqualTo(2);
+  }
+
+  @Test
+  void aCallerThatTakesItsWakeUpsCommitsWithoutANotification() throws SQLException {
+    List<String> taken = new ArrayList<>();
+    sql.run(IDLE);
+    try (Connection connection = db.connection()) {
+      List<Integer> rows =
+          Sql.takingWakeUps(
+              taken::add,
+              () -> {
+                try {
+                  return Sql.list(
+                      connection,
+                      Integer.class,
+                      "select 7 from escapement.enqueue('/app', 'a', 'work', 'a', 'acme')");
+                } catch (SQLException e) {
+                  throw new AssertionError(e);
+                }
+              });
+      assertThat(rows).containsExactly(7);
+    }
+    assertThat(taken).singleElement().asString().matches("requests \\d+ default\n");
+    assertThat(heard.take()).isEmpty();
+  }
+
+  @Test
+  void ingestTellsItsProcessAfterTheCommitAndThenTheOthers() throws SQLException {
+    List<String> told = new ArrayList<>();
+    IngestLedger ingest = db.ingest();
+    ingest.announceTo(
+        new WakeUps() {
+          @Override
+          public Runnable subscribe(BiPredicate<String, Boolean> receiver) {
+            throw new UnsupportedOperationException();
+          }
+
+          @Override
+          public boolean deliver(String lines) {
+            assertThat(db.number("select count(*) from escapement.task"))
+                .isEqualTo(told.size() + 1);
+            told.add(lines.strip());
+            return false;
+          }
+
+          @Override
+          public boolean isListening() {
+            return false;
+          }
+        });
+
+    db.submit(ingest, request("a").build());
+    sql.run(ENQUEUE);
+    ingest.decideEnqueued(null, false, 10);
+
+    assertThat(told)
+        .isEqualTo(
+            sql.run(
+                "select format('tasks default %s:%s:%s:0', id, slot, to_micros(due_at)) from task order by id"));
+    assertThat(heard.take()).filteredOn(line -> line.startsWith("tasks")).isEqualTo(told);
+  }
+
+  @Test
+  void eachQueueLearnsOfItsTasksOfTheNextHourOrOnlyThatThereAreMany() throws SQLException {
+    sql.run(
+        """
+        select define_kind('mail', 'mail');
+        select enqueue('/app', 'soon', 'work', 'a', 'acme', now() + '10 minutes'),
+          enqueue('/app', 'late', 'work', 'a', 'acme', now() + '2 hours'),
+          enqueue('/app', 'now', 'mail', 'a', 'acme')""");
+    heard.take();
+    db.ingest().decideEnqueued(null, false, 100);
+    assertThat(heard.take())
+        .satisfiesExactly(
+            line -> assertThat(line).matches("tasks default \\d+:\\d+:\\d+:[456]\\d{5}"),
+            line -> assertThat(line).matches("tasks mail \\d+:\\d+:\\d+:0"));
+
+    sql.run(
+        """
+        select enqueue_all('/app', array_agg(n::text), 'work', array_agg(n::text), 'acme')
+        from generate_series(1, 500) n""");
+    heard.take();
+    db.ingest().decideEnqueued(null, false, 500);
+    assertThat(heard.take()).containsExactly("tasks default");
+
+    sql.run("select reschedule_request('/app', 'late', now())");
+    assertThat(heard.take()).singleElement().asString().endsWith(":0");
+  }
+
+  @Test
+  void aTransactionWithThousandsOfHintsStillCommitsAndWakesTheirQueue() throws SQLException {
+    sql.run(
+        """
+        insert into outbox (events)
+        select hint_line('default', n, 'acme', 1, 1) from generate_series(1, 3000) n""");
+    assertThat(heard.take()).containsExactly("tasks default");
+  }
+
+  @Test
+  void oneTransactionAdmitsAndClaimsAndWakesNobodyForThat() throws SQLException {
+    long xact = sql.number(ENQUEUE + XACT);
+    assertThat(sql.run(FETCH)).as("the control").isEmpty();
+    heard.take();
+
+    assertThat(sql.run("select internal_admit_requests(" + xact + "); " + FETCH)).hasSize(1);
+
+    assertThat(heard.take()).isEmpty();
+    assertThat(db.events()).as("the receipt and the hint").hasSize(2);
+  }
+
+  @Test
+  void budgetsKeysAndLimitsHoldThere() {
+    sql.run(
+        """
+        select set_tenant('small', 1), define_kind('ordered'), define_kind('limited');
+        select set_key_mode('ordered', 'ORDERED'), set_dispatch_limit('kind', 'limited', 1)""");
+    for (String kindAndTenant : List.of("work small", "ordered acme", "limited acme")) {
+      String[] names = kindAndTenant.split(" ", -1);
+      long xact =
+          sql.number(
+              """
+              select enqueue_all('/app', '{%1$s-1,%1$s-2}', '%1$s', '{a,b}', '%2$s', p_subjects => '{k,k}');
+              %3$s"""
+                  .formatted(names[0], names[1], XACT));
+      assertThat(
+              sql.run(
+                  """
+                  select (leased).event_id
+                  from internal_claim('w', 'w', 'default', '{%s}', '{local}', '{}',
+                    (10, null, null, null, null, null, null, null), null, false, internal_admit_requests(%d))
+                  where (leased).task_id is not null"""
+                      .formatted(names[0], xact)))
+          .containsExactly(names[0] + "-1");
+    }
+    assertThat(db.column("select event_id from escapement.enqueued where waiting"))
+        .containsExactly("work-2");
+    assertThat(db.column("select 1 from escapement.audit()")).isEmpty();
+  }
+
+  @Test
+  void aClaimLeavesTheRequestsToIngestInsteadOfWaitingForTheBudgets() {
+    sql.run(ENQUEUE + "select decide_enqueued(null, false, 10)");
+    String admit =
+        "select cardinality(internal_admit_requests(%d))".formatted(sql.number(ENQUEUE + XACT));
+    try (OwnerSession other = new OwnerSession(db)) {
+      other.run("begin; select from budget for update");
+      assertThat(sql.number(admit)).isZero();
+      other.run("rollback");
+    }
+    assertThat(db.number("select count(*) from escapement.enqueued")).isOne();
+    assertThat(sql.number(admit)).isOne();
+  }
+
+  @Test
+  void anEndIsAnnouncedOnlyWhileSomebodyWaits() throws Exception {
+    sql.run(
+        """
+        select schedule_task('/app', id, 'work', '1', 'acme') from unnest('{a,b}'::text[]) id;
+        select internal_replace_task('/app', 'b', 'work', '2', 'acme', null, null, null, null, null, null, null, '{}');
+        select decide_enqueued(null, false, 10); select setval('awaited_at', 1)""");
+    heard.take();
+    sql.run("select cancel_task('/app', 'a', 'work')");
+    assertThat(heard.take()).isEmpty();
+
+    sql.run(
+        "select from internal_poll_result('/app', 'b', 'work'); select cancel_task('/app', 'b', 'work')");
+    String line = heard.take().getFirst();
+
+    assertThat(sql.run("select newest_id('/app', 'b')")).doesNotContain("b");
+    try (TaskEnds ends = new TaskEnds()) {
+      ends.watch("/app", "b");
+      TaskEnds.receive(line);
+      ends.pause(Duration.ofHours(1));
+    }
+    assertThat(line).doesNotContain(sql.run("select end_token('/app', 'a')").getFirst());
+  }
+
+  @Test
+  void aReadOnlyTransactionCanWaitToo() {
+    sql.run("select schedule_task('/app', 'a', 'work', '1', 'acme')");
+    assertThat(
+            sql.run("begin read only; select state from internal_poll_result('/app', 'a', 'work')"))
+        .containsExactly("SCHEDULED");
+  }
+
+  @Test
+  void forgedLinesAreNoWakeUps() {
+    assertThat(
+            List.of("", "requests", "requests x", "tasks", "tasks q 1:2", "tasks q 1:2:x:0", "x 1"))
+        .map(WakeUp::parse)
+        .containsOnly(new WakeUp.Unknown());
+  }
+}
