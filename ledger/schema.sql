@@ -5017,10 +5017,10 @@ requests are returned.
 
 function escapement.internal_admit_requests(p_xact bigint)
   returns bigint[]
-  language plpgsql, volatile, parallel unsafe, strict, security definer
+  language plpgsql, volatile, parallel unsafe, security definer
   set lock_timeout=5ms
   set search_path=escapement, pg_temp
-  body 7310cb01ee16358837be79540c58a816
+  body 21dfe7cf98ba8859e1f177824d9d8f34
 grant execute to escapement_dispatcher
 comment Decides a few requests that were enqueued in the transaction p_xact or later, so that the caller can
 claim their tasks in the same transaction. Returns those tasks. Call it before anything else in that
@@ -5635,6 +5635,8 @@ order, and only those of kinds that the login may claim. It leaves out paused ta
 function escapement.internal_wake_ingest(p_requests escapement.request[])
   returns void
   language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
   set search_path=escapement, pg_temp
   body b21bcc02d69781a8e0fec410695aee96
 comment Wakes ingest for new requests, and the queues in which a few of them are due. Over all sessions,

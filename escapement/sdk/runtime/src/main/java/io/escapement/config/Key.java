@@ -36,7 +36,7 @@ public enum Key {
   LEDGER_DIRECT_URL(
       directUrl(),
       "",
-      "JDBC URL of the same database without a connection pooler, for the relay and `migrate`. Set"
+      "JDBC URL of the same database without a connection pooler, for the relay, `migrate` and wake-ups. Set"
           + " it if ledger.url is a pooler such as PgBouncer. Empty: ledger.url."),
   LEDGER_USER(
       text("USER"),

@@ -3,12 +3,12 @@
 -- transaction, and commit soon: other admissions wait for it. It leaves the requests to ingest if it
 -- would have to wait for a lock, and after any error, which ingest then reports.
 create or replace function escapement.internal_admit_requests(p_xact bigint) returns bigint[]
-language plpgsql strict security definer set search_path = escapement, pg_temp set lock_timeout = '5ms' as $$
+language plpgsql security definer set search_path = escapement, pg_temp set lock_timeout = '5ms' as $$
 declare
   c_most_requests constant int := 8;
   v_nothing text;
 begin
-  if current_setting('transaction_isolation') <> 'read committed' then
+  if p_xact is null or current_setting('transaction_isolation') <> 'read committed' then
     return '{}';
   end if;
   begin

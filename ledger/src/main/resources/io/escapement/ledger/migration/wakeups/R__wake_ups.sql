@@ -119,7 +119,7 @@ end $$;
 -- Wakes ingest for new requests, and the queues in which a few of them are due. Over all sessions,
 -- it does so 100 times a second at most, in bursts of five. Beyond that ingest is not idle, and polls.
 create or replace function escapement.internal_wake_ingest(p_requests escapement.request[]) returns void
-language plpgsql set search_path = escapement, pg_temp as $$
+language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   -- Negative while the rate is below its limit. Much too large after the clock was set back.
   c_ahead constant bigint :=
