@@ -736,7 +736,8 @@ table escapement.ledger (
   action_retention interval not null default '30 days'::interval,
   last_format1_task bigint,
   clock_ahead interval not null default '00:00:00'::interval,
-  kafka boolean not null default true
+  kafka boolean not null default true,
+  kafka_added_at timestamp with time zone
 )
 constraint actions_outlive_replays CHECK ((action_retention >= replay_window))
 constraint ledger_default_tenant_bytes_check CHECK ((default_tenant_bytes >= 0))
@@ -2970,7 +2971,8 @@ view escapement.settings (
   max_payload_bytes integer,
   publishes boolean,
   has_decided boolean,
-  kafka boolean
+  kafka boolean,
+  kafka_added_at timestamp with time zone
 ) as
  SELECT id AS ledger_id,
     ((EXTRACT(epoch FROM replay_window) * (1000)::numeric))::bigint AS replay_window_millis,
@@ -2981,7 +2983,8 @@ view escapement.settings (
     (( SELECT is_called
            FROM task_id) OR (EXISTS ( SELECT
            FROM ingest_position))) AS has_decided,
-    kafka
+    kafka,
+    kafka_added_at
    FROM ledger;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
@@ -2995,6 +2998,7 @@ comment max_payload_bytes: the limit for one payload
 comment publishes: whether a Kafka channel is defined
 comment has_decided: whether a request or a command was ever decided
 comment kafka: whether events are written for the relay
+comment kafka_added_at: when Kafka was added; null unless the ledger has run without it before
 
 view escapement.task_counts (
   state escapement.task_state,
@@ -3413,7 +3417,7 @@ function escapement.advance_positions(p_topics text[], p_topic_ids uuid[], p_par
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body a0bab249c652288a4d17ff85192374fe
+  body 416141e919e884c4908cc856eaca99c9
 comment The fence of admission. It moves each partition of a batch from the expected position to the next
 one. A null expected position means that the partition has none yet. p_epochs are the epochs of
 the last records, or null if unknown. If another process has moved some positions, it moves
@@ -4224,7 +4228,7 @@ function escapement.define_kafka_channel(p_name text, p_topics text[], p_queue t
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 2ba65b1c34057f705d1c51451069626c
+  body 0dd0ac34139cbaa3e38904b8affc5a5d
 grant execute to escapement_operator
 comment Creates or changes a channel that publishes records to Kafka, and a kind with the same name for its
 tasks. p_topics are the topics that later records may name: names, or prefixes followed by "*". Without
@@ -4542,11 +4546,12 @@ function escapement.figures()
   language sql, stable, parallel unsafe, security definer
   set search_path=escapement, pg_temp
   body 6a43669979baa742e5fcf3bb64a0d2e5
+grant execute to escapement_ingest
 grant execute to escapement_operator
 grant execute to escapement_reader
 grant execute to escapement_relay
 comment Metrics of the whole ledger. "labels" alternates names and values. The leading relay publishes
-them. A metric by kind, channel or another name has at most a hundred rows.
+them or, without Kafka, ingest. A metric by kind, channel or another name has at most a hundred rows.
 
 function escapement.finalize_worker_marks(p_queue text, p_kinds text[], INOUT open_xacts bigint[], INOUT next_xact bigint, OUT busy boolean)
   returns record
@@ -4710,7 +4715,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b5506676de03d9ff1cf014e41b3925d5
+  body cfbb0b0ee2ea0c960972c1e3bcc1148a
 grant execute to escapement_dispatcher
 comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
 intent's acceptance and latest issued_at must be another hour older, so that a record that is
@@ -5288,7 +5293,7 @@ function escapement.internal_missing_parts()
   returns SETOF text
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body c2dddca0f11ccdbb4486790d1a2b7995
+  body afa35f52c23c470d3655344aeb33a6d4
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
@@ -5972,6 +5977,13 @@ checked. After a failover or a restore that has lost commits, the same task id a
 can belong to another claim, even for another request. The result can't change later, so it needs
 no lock.
 
+function escapement.lack_of_kafka(p_feature text)
+  returns text
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body c9f2f6a03f8b5e3624df3cf4cd6ca29e
+comment Null if the ledger uses Kafka. Otherwise why p_feature is refused, as in the Java class KafkaMode.
+
 function escapement.lane_limits(p_lanes escapement.lane_cursor[])
   returns jsonb
   language plpgsql, stable, parallel unsafe
@@ -6498,7 +6510,7 @@ function escapement.no_kafka_channel(p_name text)
   returns text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 34a6cc1c7ca39842894da2c1ab71249a
+  body b3586e979cf703350aa4e77a4b18c694
 
 function escapement.note_delayed_records(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns escapement.verdict[]
@@ -6804,7 +6816,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 9c816492154639ff74f665d42f088e45
+  body cc7ee1e26a64ec89b04bd0c77f7589fc
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -7846,6 +7858,14 @@ second, and at least one.
 
 It replaces the whole limit. It interrupts no task and adds no tokens. Returns CREATED, CHANGED or
 UNCHANGED.
+
+function escapement.set_kafka(p_enabled boolean, p_slot text)
+  returns boolean
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 372e34daa86d2a6782b3ba1a03b886d3
+comment Stores whether the ledger uses Kafka, and returns whether that has changed it. "migrate" and "setup"
+call it, with the relay's slot. Kafka can be turned off only while nothing depends on it.
 
 function escapement.set_key_mode(p_kind text, p_mode text, p_group text DEFAULT NULL::text, p_max_wait interval DEFAULT NULL::interval, p_reason text DEFAULT NULL::text)
   returns void

@@ -14,7 +14,9 @@
       <div><dt>Without a relay, the slot is lost in</dt><dd>${Display.slotLostIn(one, view.logPerSecond())}</dd></div>
     </dl>
   @endfor
-  @if(view.slots().isEmpty())
+  @if(!view.status().kafka())
+    <p class="notice">This ledger runs without Kafka, so it needs no relay.</p>
+  @elseif(view.slots().isEmpty())
     <p class="notice bad">No relay has run yet, so no receipts or outcomes are published. Start one: <code>escapement relay</code>, or an application with <code>escapement.server.enabled=true</code>.</p>
   @endif
   @if(!view.status().processes().isEmpty())

@@ -1,5 +1,6 @@
-# The leading relay publishes what "escapement status" finds as escapement_problems. Each problem has a
-# section in docs/reference/problems.md. To treat one differently, exclude it here and give it a rule of its own.
+# The leading relay or, without Kafka, ingest publishes what "escapement status" finds as escapement_problems.
+# Each problem has a section in docs/reference/problems.md. To treat one differently, exclude it here and give
+# it a rule of its own.
 groups:
   - name: escapement
     rules:
@@ -12,10 +13,10 @@ groups:
           summary: "{{ $labels.problem }}: run `escapement status` for the fix"
           runbook: "docs/reference/problems.md#{{ $labels.problem | toLower }}"
 
-      # The leading relay publishes the other problems. If there is none, or it can't read them, no
-      # other alert would tell.
+      # If no process publishes the other problems, no other alert would tell. Without Kafka, this
+      # means that no ingest works.
       - alert: EscapementNoRelay
-        expr: absent(escapement_relay_leader == 1) or absent(escapement_budget_used_ratio)
+        expr: absent(escapement_budget_used_ratio)
         for: 1m
         labels:
           severity: page

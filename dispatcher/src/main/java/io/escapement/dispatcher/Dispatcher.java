@@ -118,7 +118,7 @@ public final class Dispatcher implements AutoCloseable {
         new KafkaChannels(
             config.kafka(), config.topics(), ledger, process, this::promoted, nanoClock);
     // Query the ledger before registering meters, so that a failure leaves none registered.
-    boolean publishes = kafka.discover(config.queues());
+    boolean publishes = discoverKafkaChannels();
     Set<String> transactionalChannels =
         definitions.stream()
             .filter(channel -> channel.contract() == Contract.TRANSACTIONAL)
@@ -271,11 +271,15 @@ public final class Dispatcher implements AutoCloseable {
       limitChannels();
       queueDrivers.add(further);
     }
-    if (kafka.discover(queues)) {
+    if (discoverKafkaChannels()) {
       serveKafkaChannels();
       drivers.forEach(driver -> driver.mailbox().reload());
     }
     return config.sweep();
+  }
+
+  private boolean discoverKafkaChannels() {
+    return options.withKafka() && kafka.discover(queues);
   }
 
   private void serveKafkaChannels() {

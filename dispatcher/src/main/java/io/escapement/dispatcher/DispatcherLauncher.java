@@ -1,6 +1,7 @@
 package io.escapement.dispatcher;
 
 import io.escapement.dispatcher.discovery.HintSource;
+import io.escapement.dispatcher.discovery.InProcessHints;
 import io.escapement.dispatcher.discovery.KafkaHints;
 import io.escapement.dispatcher.discovery.WakeUpHints;
 import io.escapement.ledger.dispatch.DispatchLedger;
@@ -30,7 +31,10 @@ public final class DispatcherLauncher {
     ledger.resize(config.ledger().poolSize());
     HintSource hints =
         new WakeUpHints(
-            new KafkaHints(config.kafka(), config.topics(), ledger, kafkaChecks, System::nanoTime),
+            options.withKafka()
+                ? new KafkaHints(
+                    config.kafka(), config.topics(), ledger, kafkaChecks, System::nanoTime)
+                : new InProcessHints(),
             wakeUps);
     return Dispatcher.start(config, ledger, handlers, channels, options, hints, System::nanoTime);
   }

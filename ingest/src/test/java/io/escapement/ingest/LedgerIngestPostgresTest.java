@@ -9,6 +9,7 @@ import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.wake.ProcessWakeUps;
 import io.escapement.ledger.wake.WakeUps;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -19,7 +20,7 @@ class LedgerIngestPostgresTest {
   @Test
   void itDecidesEnqueuedRequestsFiresSchedulesAndReportsWithoutKafka() {
     String processes = "select state from escapement.processes where part = 'ingest'";
-    try (LedgerIngest ingest = new LedgerIngest(db.ingest(), 100)) {
+    try (LedgerIngest ingest = new LedgerIngest(db.ingest(), 100, List.of())) {
       ingest.start();
       db.execute(
           """
@@ -46,7 +47,7 @@ class LedgerIngestPostgresTest {
     IngestLedger ledger = db.ingest();
     WakeUps wakeUps = new ProcessWakeUps(db.config());
     ledger.announceTo(wakeUps);
-    try (LedgerIngest ingest = new LedgerIngest(ledger, 100, TestClock.manual())) {
+    try (LedgerIngest ingest = new LedgerIngest(ledger, 100, List.of(), TestClock.manual())) {
       ingest.start();
       await().until(wakeUps::isListening);
 
@@ -62,7 +63,7 @@ class LedgerIngestPostgresTest {
   void itReportsThatItWaitsWhileItCantDecide() {
     TestClock clock = TestClock.manual();
     db.execute("alter function escapement.decide_enqueued rename to away");
-    try (LedgerIngest ingest = new LedgerIngest(db.ingest(), 100, clock)) {
+    try (LedgerIngest ingest = new LedgerIngest(db.ingest(), 100, List.of(), clock)) {
       ingest.start();
       await().until(() -> !ingest.report().troubles().isEmpty());
       assertThat(ingest.report().state()).isEqualTo("RUNNING");

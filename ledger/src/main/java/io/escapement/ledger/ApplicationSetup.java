@@ -57,19 +57,40 @@ public record ApplicationSetup(
    * @param password used only if the login is missing
    */
   public Migrator.Result run(LedgerConfig config, String slot, String password) {
+    return run(config, slot, password, () -> {});
+  }
+
+  /** The same, with a step between the two. The login's rights depend on the ledger's mode. */
+  public Migrator.Result run(LedgerConfig config, String slot, String password, Runnable setMode) {
     DirectConnection.require(config, "setup");
     execute(config, beforeInstall(), "");
     Migrator.Result result = Migrator.run(config, slot);
+    setMode.run();
     execute(config, loginSql(), password);
     return result;
   }
 
   /** One transaction that can be repeated. It sets no password. */
   public String script(boolean withLedger) {
-    return "set client_encoding = 'UTF8';\nbegin;\nset local client_min_messages = warning;\n"
+    return script(withLedger, "warning", "");
+  }
+
+  /** The same, and it stores whether the ledger uses Kafka. {@code slot} is the relay's. */
+  public String script(boolean withLedger, boolean kafka, String slot) {
+    // PostgreSQL warns of wal_level when it creates the publication, which only a relay reads.
+    return script(
+        withLedger,
+        kafka ? "warning" : "error",
+        "select escapement.set_kafka(%s, %s);\n".formatted(kafka, literal(slot)));
+  }
+
+  private String script(boolean withLedger, String messages, String modeSql) {
+    return "set client_encoding = 'UTF8';\nbegin;\n"
+        + ("set local client_min_messages = " + messages + ";\n")
         + SchemaTimeouts.OFF_IN_TRANSACTION
         + ";\nset local lock_timeout = '1min';\n\n"
         + (withLedger ? installSql() : "")
+        + modeSql
         + loginSql()
         + "commit;\n";
   }

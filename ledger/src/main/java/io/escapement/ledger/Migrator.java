@@ -63,6 +63,9 @@ public final class Migrator {
 
   private static final String DEPENDENT_OBJECTS = "2BP01";
 
+  /** SQLSTATE of {@code raise_fault()}. */
+  private static final String REFUSED = "22023";
+
   /** The default of {@code relay.slot}. */
   private static final String SLOT = "escapement_outbox";
 
@@ -125,6 +128,25 @@ public final class Migrator {
     return new Result(
         applied,
         ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldGrants)));
+  }
+
+  /**
+   * Stores whether a migrated ledger uses Kafka, and returns whether that has changed it.
+   *
+   * @param slot the relay's
+   * @throws LedgerUnavailableException with the reason and the fix if the change is refused
+   */
+  public static boolean setKafka(LedgerConfig config, boolean enabled, String slot) {
+    try (Connection connection = new Sessions(config).getConnection()) {
+      return Sql.list(connection, Boolean.class, "select escapement.set_kafka(?, ?)", enabled, slot)
+          .getFirst();
+    } catch (SQLException e) {
+      if (REFUSED.equals(e.getSQLState())) {
+        throw new LedgerUnavailableException(
+            "kafka.enabled: " + ConnectionFailures.reason(e).replaceFirst("^ERROR: ", ""), e);
+      }
+      throw failure(config, "changed", e);
+    }
   }
 
   /** Changes nothing, and throws if the server or the login does not allow a migration. */

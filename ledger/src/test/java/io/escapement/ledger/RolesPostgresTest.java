@@ -134,7 +134,7 @@ class RolesPostgresTest {
           entry("fold", Set.of(DISPATCHER, OPERATOR)),
           entry("failures", WATCHERS),
           entry("problems", WATCHERS),
-          entry("figures", Set.of(RELAY, OPERATOR, READER)),
+          entry("figures", Set.of(INGEST, RELAY, OPERATOR, READER)),
           entry("report_process", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("internal_missing_parts", Set.of(DISPATCHER)),
           entry("forget", Set.of(DISPATCHER)),

@@ -9,6 +9,7 @@ import io.escapement.ledger.Texts;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
+import io.escapement.ledger.operations.LedgerFigures;
 import io.escapement.ledger.operations.ProcessReporter;
 import io.escapement.ledger.outbox.PrimaryFinder;
 import io.escapement.ledger.outbox.RelayLedger;

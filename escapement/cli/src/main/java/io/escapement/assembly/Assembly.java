@@ -20,11 +20,14 @@ import io.escapement.doctor.KafkaAccess;
 import io.escapement.ingest.IngestAssembly;
 import io.escapement.ingest.IngestConfig;
 import io.escapement.ingest.IngestException;
+import io.escapement.ingest.LedgerIngest;
 import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.Kind;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.Migrator;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.TopicNames;
@@ -72,6 +75,11 @@ public final class Assembly {
     this.wakeUps = wakeUps;
   }
 
+  /** With another setting. Its parts and this assembly's wake each other directly. */
+  public Assembly with(Key key, String value) {
+    return new Assembly(config.with(key, value), wakeUps());
+  }
+
   /** Shared by the parts, so that they wake each other directly. */
   private synchronized WakeUps wakeUps() {
     if (wakeUps == null) {
@@ -86,21 +94,43 @@ public final class Assembly {
 
   /** For programs that send requests. */
   public ClientConfig clientConfig() {
+    KafkaMode.require(config, "the client");
     return ClientConfig.of(config.kafkaClient()).withPrefix(topics.prefix());
   }
 
-  /** Updates the schema; returns the number of migrations. */
+  /** Updates the schema and stores the mode; returns the number of migrations. */
   public int migrate() {
-    return Migrator.run(config.directLedger(), config.text(Key.RELAY_SLOT)).applied();
+    int applied = Migrator.run(config.directLedger(), config.text(Key.RELAY_SLOT)).applied();
+    storeMode();
+    return applied;
   }
 
-  /** Creates missing topics, also those of the queues of all kinds. */
+  /** Stores {@code kafka.enabled} in the ledger if it is set; returns whether that is a change. */
+  public boolean storeMode() {
+    return KafkaMode.setting(config)
+        .map(kafka -> Migrator.setKafka(config.directLedger(), kafka, config.text(Key.RELAY_SLOT)))
+        .orElse(false);
+  }
+
+  /** Whether {@code migrate} leaves the ledger with Kafka. It reads as the ledger's owner. */
+  public boolean migratesWithKafka() {
+    return KafkaMode.setting(config)
+        .orElseGet(() -> Migrator.settings(config.directLedger()).kafka());
+  }
+
+  /** Creates missing topics, also those of the queues of all kinds; none without Kafka. */
   public List<Topics.Present> createTopics(Collection<String> tenants) {
     return createTopics(tenants, false);
   }
 
   /** The same, and with {@code takeOver} also if the topics belong to another ledger. */
   public List<Topics.Present> createTopics(Collection<String> tenants, boolean takeOver) {
+    if (!migratesWithKafka()) {
+      if (takeOver || !tenants.isEmpty()) {
+        throw new ConfigException(KafkaMode.refusal("a topic"));
+      }
+      return List.of();
+    }
     Set<String> queues = new TreeSet<>(List.of(Kind.DEFAULT_QUEUE));
     Migrator.TopicNeeds needs = Migrator.topicNeeds(config.directLedger());
     queues.addAll(needs.queues());
@@ -122,11 +152,15 @@ public final class Assembly {
                 IngestConfig.of(topics)
                     .withBatchRecords(config.number(Key.INGEST_BATCH))
                     .withHoldTopics(Set.copyOf(config.names(Key.INGEST_HOLD_TOPICS))));
-    Topics.require(config, List.of(topics.requests()));
     IngestLedger ledger = new IngestLedger(config.ledger());
     ledger.announceTo(wakeUps());
     Optional<CommandConsumer> opened = Optional.empty();
     try {
+      LedgerSettings settings = ledger.settings();
+      if (KafkaMode.isOff(KafkaMode.resolve(config, settings))) {
+        return startLedgerIngest(ledger, settings);
+      }
+      Topics.require(config, List.of(topics.requests()));
       requireHealthy(AffectedPart.INGEST, ledger);
       Optional<CommandConsumer> commands = openCommands();
       opened = commands;
@@ -152,6 +186,21 @@ public final class Assembly {
     }
   }
 
+  private Part startLedgerIngest(IngestLedger ledger, LedgerSettings settings) {
+    CommandFailure.throwIfAny(new Doctor(config).ledgerErrors(AffectedPart.INGEST, ledger));
+    List<String> warnings = KafkaMode.leftBehind(config, settings).stream().toList();
+    LedgerIngest ingest = new LedgerIngest(ledger, config.number(Key.INGEST_BATCH), warnings);
+    ingest.start();
+    return new Part(
+        "ingest",
+        ingest::report,
+        Optional::empty,
+        () -> {
+          ingest.close();
+          ledger.close();
+        });
+  }
+
   private Optional<CommandConsumer> openCommands() {
     return Boolean.parseBoolean(config.text(Key.INGEST_COMMANDS))
         ? Optional.of(
@@ -169,6 +218,8 @@ public final class Assembly {
                     topics,
                     config.text(Key.RELAY_SLOT),
                     RelayTuning.DEFAULT.withPollInterval(config.time(Key.RELAY_POLL_INTERVAL))));
+    KafkaMode.require(config, "the relay");
+    KafkaMode.require(KafkaMode.resolve(config, Role.RELAY), "the relay");
     Topics.require(
         config,
         List.of(
@@ -246,6 +297,7 @@ public final class Assembly {
   }
 
   public Part startViews() {
+    KafkaMode.require(config, "views");
     Topics.require(
         config,
         List.of(
@@ -320,9 +372,6 @@ public final class Assembly {
   }
 
   private void requireHealthy(AffectedPart part, Ledger ledger) {
-    String errors = new Doctor(config).errors(part, ledger);
-    if (!errors.isEmpty()) {
-      throw new CommandFailure(errors);
-    }
+    CommandFailure.throwIfAny(new Doctor(config).errors(part, ledger));
   }
 }

@@ -39,6 +39,12 @@ public final class CommandFailure extends RuntimeException {
     }
   }
 
+  static void throwIfAny(String errors) {
+    if (!errors.isEmpty()) {
+      throw new CommandFailure(errors);
+    }
+  }
+
   public boolean isUsageError() {
     return usageError;
   }

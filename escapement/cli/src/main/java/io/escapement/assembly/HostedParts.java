@@ -1,6 +1,8 @@
 package io.escapement.assembly;
 
 import io.escapement.config.Config;
+import io.escapement.config.Key;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Texts;
@@ -9,14 +11,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ingest and the relay inside an application. The starter calls it across class loaders, so it has
- * only the JDK's types and {@link WakeUps}. Where {@code escapement server} would exit, a part is
- * started again.
+ * Ingest and, with Kafka, the relay inside an application. The starter calls it across class
+ * loaders, so it has only the JDK's types and {@link WakeUps}. Where {@code escapement server}
+ * would exit, a part is started again.
  */
 public final class HostedParts implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(HostedParts.class);
@@ -48,30 +51,43 @@ public final class HostedParts implements Runnable {
   /** Returns when both have stopped, the relay last. Neither waits for the other to start. */
   @Override
   public void run() {
-    CompletableFuture<Void> ingest =
+    CompletableFuture<Void> ingestEnded = new CompletableFuture<>();
+    CompletableFuture<Void> relay =
         CompletableFuture.runAsync(
-            () -> keepRunning("ingest", Role.INGEST, Assembly::startIngest, stop),
-            Thread.ofPlatform().name("escapement-server-ingest")::start);
-    keepRunning("relay", Role.RELAY, Assembly::startRelay, ingest);
+            () -> keepRunning("relay", Role.RELAY, Assembly::startRelay, ingestEnded),
+            Thread.ofPlatform().name("escapement-server-relay")::start);
+    try {
+      keepRunning("ingest", Role.INGEST, Assembly::startIngest, stop);
+    } finally {
+      ingestEnded.complete(null);
+      relay.join();
+    }
   }
 
   private void keepRunning(
       String name, Role role, Function<Assembly, Part> start, CompletableFuture<?> end) {
+    Consumer<String> waits = cause -> trouble(name, ProcessReport.WAITING, cause);
     do {
       try {
         // DriverManager looks for drivers only once, and has found the application's.
         Class.forName("org.postgresql.Driver");
         Config config = Config.of(settings);
-        new WaitingStart(config, name, role, stop)
-            .run(
-                () -> start.apply(new Assembly(config, wakeUps)),
-                cause -> trouble(name, ProcessReport.WAITING, cause))
+        WaitingStart waiting = new WaitingStart(config, name, role, stop);
+        if (role == Role.RELAY
+            && (KafkaMode.isOff(config)
+                || waiting.resolveMode(waits).filter(KafkaMode::isOff).isPresent())) {
+          states.remove(name);
+          return;
+        }
+        waiting
+            .run(() -> start.apply(new Assembly(config, wakeUps)), waits)
             .ifPresent(part -> watch(part, end));
       } catch (ClassNotFoundException | RuntimeException | Error e) {
         LOG.debug("{} failed", name, e);
         String cause = Texts.oneLine(e);
         boolean notSetUp =
-            cause.contains("as an administrator") || cause.contains("escapement migrate");
+            !cause.contains(Key.KAFKA_ENABLED.key())
+                && (cause.contains("as an administrator") || cause.contains("escapement migrate"));
         trouble(
             name,
             "FAILED",

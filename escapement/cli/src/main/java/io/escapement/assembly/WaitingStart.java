@@ -2,6 +2,7 @@ package io.escapement.assembly;
 
 import io.escapement.config.Config;
 import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.ledger.ConnectionFailures;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerUnavailableException;
@@ -67,7 +68,7 @@ public final class WaitingStart {
    */
   public Optional<Part> run(Supplier<Part> start, Consumer<String> waiting) {
     try {
-      return tryUntilStarted(start, waiting);
+      return retry(() -> probe(this::connect).map(_ -> start.get()), waiting);
     } finally {
       if (reporter != null) {
         reporter.close();
@@ -78,11 +79,19 @@ public final class WaitingStart {
     }
   }
 
-  private Optional<Part> tryUntilStarted(Supplier<Part> start, Consumer<String> waiting) {
+  /**
+   * Returns the settings with the ledger's mode, as soon as that can be read; empty after a request
+   * to stop.
+   */
+  public Optional<Config> resolveMode(Consumer<String> waiting) {
+    return retry(() -> probe(this::readMode), waiting);
+  }
+
+  private <T> Optional<T> retry(Supplier<Optional<T>> attempt, Consumer<String> waiting) {
     String reported = "";
     while (!stop.isDone()) {
       try {
-        return probe() ? Optional.of(start.get()) : Optional.empty();
+        return attempt.get();
       } catch (RuntimeException e) {
         if (!ConnectionFailures.isOutage(e) && !Cluster.isOutage(e)) {
           throw e;
@@ -117,23 +126,27 @@ public final class WaitingStart {
     }
   }
 
-  /** Returns false after a request to stop. */
-  private boolean probe() {
+  /** Empty after a request to stop. */
+  private Optional<Config> probe(Supplier<Config> call) {
+    CompletableFuture<Config> answer = CompletableFuture.supplyAsync(call, PROBES);
     try {
-      CompletableFuture.anyOf(stop, CompletableFuture.runAsync(this::connect, PROBES)).join();
+      CompletableFuture.anyOf(stop, answer).join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
-    return !stop.isDone();
+    return stop.isDone() ? Optional.empty() : Optional.of(answer.join());
   }
 
-  private void connect() {
-    if (role != null) {
-      new Ledger(config.ledger().withPoolSize(1), role).close();
-    }
-    // A dispatcher runs tasks without Kafka.
-    if (role != Role.DISPATCHER) {
+  private Config readMode() {
+    return role == null ? config : KafkaMode.resolve(config, role);
+  }
+
+  private Config connect() {
+    Config resolved = readMode();
+    // A dispatcher runs tasks while Kafka is away.
+    if (role != Role.DISPATCHER && !KafkaMode.isOff(resolved)) {
       Cluster.connect(config).close();
     }
+    return resolved;
   }
 }

@@ -5,11 +5,14 @@ import io.escapement.assembly.CommandFailure;
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.Migrator;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -17,7 +20,9 @@ import picocli.CommandLine.Option;
     description = {
       "Updates the ledger's schema to this version and creates missing topics.",
       "Run it before the first start, after each upgrade and after a restore. It recreates missing"
-          + " roles, grants and the publication. Existing topics are not changed."
+          + " roles, grants and the publication. Existing topics are not changed.",
+      "Whether the ledger uses Kafka changes only if kafka.enabled is set: --kafka-enabled=true adds"
+          + " Kafka to a ledger that runs without it."
     })
 final class MigrateCommand extends ConfiguredCommand {
 
@@ -44,12 +49,20 @@ final class MigrateCommand extends ConfiguredCommand {
   }
 
   @Override
+  protected void addOptions(CommandSpec ownSpec) {
+    addNoKafka(ownSpec, "Store that the ledger runs on PostgreSQL alone, and create no topics.");
+  }
+
+  @Override
   public Integer call() {
     if (skipTopics && takeOver) {
       throw CommandFailure.usageError(
           "give only one of --skip-topics and --take-over-topics", null);
     }
     Assembly assembly = new Assembly(config());
+    if (takeOver || !tenants.isEmpty()) {
+      KafkaMode.require(assembly.config(), "a topic");
+    }
     LedgerConfig ledger = assembly.config().directLedger();
     Migrator.Result result = Migrator.run(ledger, assembly.config().text(Key.RELAY_SLOT));
     print(describe(result, ledger));
@@ -57,7 +70,17 @@ final class MigrateCommand extends ConfiguredCommand {
     if (!skipTopics) {
       assembly.createTopics(tenants, takeOver).forEach(topic -> print(describe(topic)));
     }
+    // After the topics, so that a ledger stays without Kafka if that can't be used.
+    describeMode(assembly.storeMode(), assembly.migratesWithKafka()).ifPresent(this::print);
     return DONE;
+  }
+
+  static Optional<String> describeMode(boolean changed, boolean kafka) {
+    if (!kafka) {
+      return Optional.of("Kafka: not used");
+    }
+    return Optional.of("Kafka: added; restart each process, without kafka.enabled=false")
+        .filter(_ -> changed);
   }
 
   static String describe(Migrator.Result result, LedgerConfig ledger) {

@@ -9,9 +9,11 @@ import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.ledger.Role;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -48,6 +50,19 @@ abstract class PartCommand extends ConfiguredCommand {
   /** The parts in the order of their start. They stop in the reverse order. */
   abstract List<Start> starts();
 
+  /**
+   * Returns the part whose role reads the ledger's mode before any part starts; empty if each part
+   * does so itself.
+   */
+  Optional<Start> modeReader(List<Start> starts) {
+    return Optional.empty();
+  }
+
+  /** Those of the parts that run with these settings. */
+  List<Start> select(List<Start> starts, Config config) {
+    return starts;
+  }
+
   /** Lines that follow the announcement. */
   List<String> addresses() {
     return List.of();
@@ -56,13 +71,18 @@ abstract class PartCommand extends ConfiguredCommand {
   @Override
   public final Integer call() throws InterruptedException {
     StopSignal stop = StopSignal.install();
-    Config config = config();
-    Assembly assembly = new Assembly(config);
-    List<Start> starts = starts();
+    Config given = config();
+    List<Start> wanted = starts();
     Parts parts = new Parts();
     // Monitors are answered until the last part has stopped.
-    try (Monitoring monitoring = Monitoring.open(config, parts);
+    try (Monitoring monitoring = Monitoring.open(given, parts);
         parts) {
+      Config config =
+          modeReader(wanted)
+              .flatMap(reader -> resolveMode(reader, given, stop, parts, monitoring))
+              .orElse(given);
+      Assembly assembly = new Assembly(config);
+      List<Start> starts = select(wanted, config);
       // Start the dispatcher first: it runs without Kafka, while the other parts may wait for
       // Kafka.
       boolean waits = Boolean.parseBoolean(config.text(Key.START_WAIT));
@@ -94,12 +114,23 @@ abstract class PartCommand extends ConfiguredCommand {
       return Optional.of(now.get());
     }
     return new WaitingStart(config, start.name(), start.role(), stop.requested())
-        .run(
-            now,
-            cause -> {
-              parts.setWaiting(start.name(), cause);
-              announce("waits for PostgreSQL or Kafka", monitoring);
-            });
+        .run(now, cause -> reportWaiting(start, cause, parts, monitoring));
+  }
+
+  /** Empty after a request to stop. */
+  private Optional<Config> resolveMode(
+      Start reader, Config config, StopSignal stop, Parts parts, Monitoring monitoring) {
+    Role role = Objects.requireNonNullElse(reader.role(), Role.READER);
+    if (!Boolean.parseBoolean(config.text(Key.START_WAIT))) {
+      return Optional.of(KafkaMode.resolve(config, role));
+    }
+    return new WaitingStart(config, reader.name(), role, stop.requested())
+        .resolveMode(cause -> reportWaiting(reader, cause, parts, monitoring));
+  }
+
+  private void reportWaiting(Start start, String cause, Parts parts, Monitoring monitoring) {
+    parts.setWaiting(start.name(), cause);
+    announce("waits for PostgreSQL or Kafka", monitoring);
   }
 
   private void announce(String state, Monitoring monitoring) {
@@ -127,7 +158,7 @@ abstract class PartCommand extends ConfiguredCommand {
   @Command(
       name = "ingest",
       description = {
-        "Runs ingest, which accepts or refuses requests from Kafka.",
+        "Runs ingest, which accepts or refuses requests from Kafka and from the database.",
         "You can run several processes; they share the partitions."
       })
   static final class Ingest extends SinglePart {

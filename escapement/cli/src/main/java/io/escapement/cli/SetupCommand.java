@@ -2,6 +2,7 @@ package io.escapement.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.escapement.assembly.Assembly;
 import io.escapement.assembly.CommandFailure;
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Config;
@@ -11,6 +12,7 @@ import io.escapement.config.Key.Group;
 import io.escapement.doctor.ApplicationAcls;
 import io.escapement.doctor.Doctor;
 import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.kafka.TopicPlan;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.ApplicationSetup;
@@ -28,6 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -58,7 +61,7 @@ final class SetupCommand extends ConfiguredCommand {
 
   @Option(
       names = "--with-server",
-      description = "Also let the application run ingest and the relay.")
+      description = "Also let the application run ingest and, with Kafka, the relay.")
   private boolean withServer;
 
   @Option(
@@ -87,10 +90,22 @@ final class SetupCommand extends ConfiguredCommand {
   }
 
   @Override
+  protected void addOptions(CommandSpec ownSpec) {
+    addNoKafka(ownSpec, "Set up for PostgreSQL alone: no topics, and no right to replicate.");
+  }
+
+  @Override
   public Integer call() {
     ApplicationSetup setup = checkedArguments();
-    Config config = config();
-    ApplicationSetup.State state = setup.state(config.directLedger());
+    Config given = config();
+    ApplicationSetup.State state = setup.state(given.directLedger());
+    Config config =
+        state.readable() && !new Assembly(given).migratesWithKafka()
+            ? given.with(Key.KAFKA_ENABLED, "false")
+            : given;
+    if (principal != null || !topics.isEmpty()) {
+      KafkaMode.require(config, principal != null ? "--kafka-principal" : "--topic");
+    }
     String output = printOnly ? script(config, setup, state) : run(config, setup, state);
     out().writeBytes(output.getBytes(UTF_8));
     out().flush();
@@ -139,36 +154,53 @@ final class SetupCommand extends ConfiguredCommand {
     }
     LedgerConfig ledger = config.directLedger();
     // First, so that wrong settings for Kafka leave the database as it is.
-    try (Cluster cluster = Cluster.connect(config)) {
-      Migrator.Result result = setup.run(ledger, config.text(Key.RELAY_SLOT), password);
+    try (Cluster cluster = KafkaMode.isOff(config) ? null : Cluster.connect(config)) {
+      Migrator.Result result =
+          setup.run(ledger, config.text(Key.RELAY_SLOT), password, () -> storeMode(config));
       progress(MigrateCommand.describe(result, ledger));
       result.repairs().forEach(this::progress);
       progress("login " + setup.login() + (state.login() ? ": set up" : ": created"));
-      Migrator.TopicNeeds needs = Migrator.topicNeeds(ledger);
-      Topics creator = new Topics(cluster, config);
-      creator.claim(Migrator.settings(ledger), false);
-      creator
-          .create(queues(setup, needs), List.of(), needs.maxPayloadBytes())
-          .forEach(topic -> progress(MigrateCommand.describe(topic)));
-      Set<String> existing = topics.isEmpty() ? Set.of() : cluster.topics();
-      for (String topic : topics) {
-        boolean missing = !topic.endsWith("*") && !existing.contains(topic);
-        progress(
-            "topic "
-                + topic
-                + ": allowed"
-                + (missing ? "; create it, its records wait until then" : ""));
-      }
-      if (principal != null) {
-        progress(
-            cluster.createAcls(
-                    new ApplicationAcls(config, principal, withServer, topics).bindings())
-                ? "ACLs of " + principal + ": set up"
-                : "ACLs: none created, because Kafka has no authorizer");
+      if (cluster != null) {
+        setUpKafka(config, setup, cluster);
       }
     }
     // Begin with a line break, because the output may be appended to a file that ends without one.
     return "\n" + String.join("\n", properties(config, setup)) + "\n";
+  }
+
+  private void storeMode(Config config) {
+    Assembly assembly = new Assembly(config);
+    boolean kafka = !KafkaMode.isOff(config);
+    if (kafka && !Migrator.settings(config.directLedger()).kafka()) {
+      // First, so that a ledger stays without Kafka if that can't be used.
+      assembly.createTopics(List.of());
+    }
+    MigrateCommand.describeMode(assembly.storeMode(), kafka).ifPresent(this::progress);
+  }
+
+  private void setUpKafka(Config config, ApplicationSetup setup, Cluster cluster) {
+    LedgerConfig ledger = config.directLedger();
+    Migrator.TopicNeeds needs = Migrator.topicNeeds(ledger);
+    Topics creator = new Topics(cluster, config);
+    creator.claim(Migrator.settings(ledger), false);
+    creator
+        .create(queues(setup, needs), List.of(), needs.maxPayloadBytes())
+        .forEach(topic -> progress(MigrateCommand.describe(topic)));
+    Set<String> existing = topics.isEmpty() ? Set.of() : cluster.topics();
+    for (String topic : topics) {
+      boolean missing = !topic.endsWith("*") && !existing.contains(topic);
+      progress(
+          "topic "
+              + topic
+              + ": allowed"
+              + (missing ? "; create it, its records wait until then" : ""));
+    }
+    if (principal != null) {
+      progress(
+          cluster.createAcls(new ApplicationAcls(config, principal, withServer, topics).bindings())
+              ? "ACLs of " + principal + ": set up"
+              : "ACLs: none created, because Kafka has no authorizer");
+    }
   }
 
   private String script(Config config, ApplicationSetup setup, ApplicationSetup.State state) {
@@ -190,13 +222,17 @@ final class SetupCommand extends ConfiguredCommand {
     if (!state.login()) {
       notes.add("Then give the new login " + setup.login() + " a password, with \\password.");
     }
-    notes.addAll(List.of("", "For Kafka, with --command-config if it needs a login:"));
-    notes.addAll(kafkaCommands(config, setup, needs));
+    if (!KafkaMode.isOff(config)) {
+      notes.addAll(List.of("", "For Kafka, with --command-config if it needs a login:"));
+      notes.addAll(kafkaCommands(config, setup, needs));
+    }
     notes.addAll(List.of("", "The application's properties:"));
     notes.addAll(properties(config, setup));
     return String.join("\n", notes).replaceAll("(?m)^", "-- ")
         + "\n\n"
-        + setup.script(!state.ledger());
+        + KafkaMode.setting(config())
+            .map(kafka -> setup.script(!state.ledger(), kafka, config.text(Key.RELAY_SLOT)))
+            .orElseGet(() -> setup.script(!state.ledger()));
   }
 
   private List<String> kafkaCommands(
@@ -248,14 +284,20 @@ final class SetupCommand extends ConfiguredCommand {
     List<String> lines = new ArrayList<>();
     lines.add("escapement.tasks.source=/" + setup.application());
     lines.add("escapement.tasks.queue=" + setup.application());
-    lines.add("escapement.topics.prefix=" + config.topics().prefix());
+    boolean kafka = !KafkaMode.isOff(config);
+    lines.add(
+        kafka
+            ? "escapement.topics.prefix=" + config.topics().prefix()
+            : "escapement.kafka.enabled=false");
     if (withServer) {
       lines.add("escapement.server.enabled=true");
       if (!config.isDefault(Key.RELAY_SLOT)) {
         lines.add("escapement.relay.slot=" + config.text(Key.RELAY_SLOT));
       }
       if (!config.text(Key.LEDGER_DIRECT_URL).isEmpty()) {
-        lines.add("# Behind a pooler, the relay needs this, with your parameters for TLS:");
+        lines.add(
+            "# Behind a pooler, %s needs this, with your parameters for TLS:"
+                .formatted(kafka ? "the relay" : "the server"));
         lines.add("#escapement.ledger.direct-url=" + address(config, Key.LEDGER_DIRECT_URL));
       }
     }
@@ -263,10 +305,12 @@ final class SetupCommand extends ConfiguredCommand {
     lines.add("#spring.datasource.url=" + address(config, Key.LEDGER_URL));
     lines.add("#spring.datasource.username=" + setup.login());
     lines.add("#spring.datasource.password=${" + PASSWORD + "}");
-    lines.add("# Only if it has no spring.kafka.*:");
-    lines.add(
-        "#escapement.kafka.bootstrap-servers="
-            + config.text(Key.KAFKA_BOOTSTRAP_SERVERS).replaceAll("\\s", ""));
+    if (kafka) {
+      lines.add("# Only if it has no spring.kafka.*:");
+      lines.add(
+          "#escapement.kafka.bootstrap-servers="
+              + config.text(Key.KAFKA_BOOTSTRAP_SERVERS).replaceAll("\\s", ""));
+    }
     return lines;
   }
 

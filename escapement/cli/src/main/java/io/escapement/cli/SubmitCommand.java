@@ -11,6 +11,7 @@ import io.escapement.client.Request;
 import io.escapement.config.Key.Group;
 import io.escapement.doctor.KafkaAccess;
 import io.escapement.event.EventLimits;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.kafka.Topics;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.Decision;
@@ -82,6 +83,7 @@ final class SubmitCommand extends ConfiguredCommand {
   @Override
   public Integer call() throws InterruptedException {
     Assembly assembly = new Assembly(config());
+    KafkaMode.require(assembly.config(), "submit");
     Path path = file == null ? Path.of("") : file;
     try (RequestFile requests = raw ? RequestFile.raw(path) : RequestFile.checked(path)) {
       return send(assembly, requests);

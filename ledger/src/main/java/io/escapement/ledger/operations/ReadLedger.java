@@ -2,6 +2,7 @@ package io.escapement.ledger.operations;
 
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
@@ -79,6 +80,7 @@ public class ReadLedger extends Ledger {
                     BUDGETS),
                 counts(connection),
                 lateness(connection),
+                one(connection, LedgerSettings.class, LedgerSettings.QUERY).kafka(),
                 Sql.list(
                     connection,
                     RelayLag.class,

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param problems worst first; empty if all is well
  * @param budgets that of the whole ledger and of the tenants with the most tasks
+ * @param kafka whether the ledger uses Kafka, and so needs a relay
  * @param relayLag empty if there is no replication slot yet
  */
 public record Status(
@@ -19,6 +20,7 @@ public record Status(
     List<Budget> budgets,
     LedgerCounts counts,
     Lateness lateness,
+    boolean kafka,
     List<RelayLag> relayLag,
     List<ReportedProcess> processes) {
 

@@ -45,3 +45,11 @@ begin
     when 'outcome' then p_name = 'REDRIVEN' or exists (select from rule where observation = p_name)
   end is not true;
 end $$;
+
+-- Null if the ledger uses Kafka. Otherwise why p_feature is refused, as in the Java class KafkaMode.
+create or replace function escapement.lack_of_kafka(p_feature text) returns text
+language plpgsql stable set search_path = escapement, pg_temp as $$
+begin
+  return (select p_feature || ' needs Kafka, but kafka.enabled is false; to add Kafka, run: escapement migrate --kafka-enabled=true'
+          from ledger where not kafka);
+end $$;

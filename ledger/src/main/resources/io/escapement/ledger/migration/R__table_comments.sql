@@ -154,6 +154,7 @@ begin
       ('kinds.max_wait_millis', 'how long replacements can put off a task; null: without limit'),
       ('settings.publishes', 'whether a Kafka channel is defined'),
       ('settings.kafka', 'whether events are written for the relay'),
+      ('settings.kafka_added_at', 'when Kafka was added; null unless the ledger has run without it before'),
       ('settings.has_decided', 'whether a request or a command was ever decided'),
       ('kinds.topics', 'only of a Kafka channel: the topics that it may write'),
       ('blocked_keys.tenant', 'the tenant of the key'),

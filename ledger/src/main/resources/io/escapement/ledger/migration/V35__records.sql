@@ -90,4 +90,6 @@ comment on sequence escapement.awaited_at is
   'When somebody last waited for the end of a task, in microseconds since 1970.';
 
 -- Whether events are written for the relay.
-alter table escapement.ledger add column kafka boolean not null default true;
+alter table escapement.ledger add column kafka boolean not null default true,
+  -- Null unless the ledger has run without Kafka before.
+  add column kafka_added_at timestamptz;

@@ -35,7 +35,7 @@ begin
     end if;
   end loop;
 
-  if c_server and not exists (
+  if c_server and (select kafka from escapement.settings) and not exists (
     select from pg_roles where rolname = c_login
       and (rolreplication or rolsuper or pg_has_role(oid, to_regrole('rds_replication'), 'member')))
   then

@@ -29,6 +29,7 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
   public static final int FAILED = 1;
 
   private static final Logger LOG = LoggerFactory.getLogger(ConfiguredCommand.class);
+  private static final String NO_KAFKA = "--no-kafka";
 
   @Option(
       names = "--config",
@@ -83,8 +84,21 @@ public abstract class ConfiguredCommand implements Callable<Integer> {
   /** For options that are neither settings nor annotated fields. */
   protected void addOptions(CommandSpec ownSpec) {}
 
+  /** Adds the short form of {@code kafka.enabled=false}. Call it from {@link #addOptions}. */
+  protected static void addNoKafka(CommandSpec ownSpec, String description) {
+    ownSpec.addOption(
+        OptionSpec.builder(NO_KAFKA)
+            .type(boolean.class)
+            .description(description + " The same as kafka.enabled=false.")
+            .build());
+  }
+
   protected final Config config() {
     List<Setting> flags = new ArrayList<>();
+    OptionSpec noKafka = attached(spec).findOption(NO_KAFKA);
+    if (noKafka != null && Boolean.TRUE.equals(noKafka.getValue())) {
+      flags.add(new Setting(Key.KAFKA_ENABLED.key(), "false", "given by " + NO_KAFKA));
+    }
     for (Key key : Key.values()) {
       OptionSpec option = attached(spec).findOption(key.flag());
       if (option != null && option.getValue() instanceof String value) {

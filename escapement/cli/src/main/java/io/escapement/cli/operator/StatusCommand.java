@@ -117,7 +117,7 @@ public final class StatusCommand extends ConfiguredCommand {
     print(backlog(status));
     print("", "tasks so far: " + totals(status.counts()));
     print("lateness: " + lateness(status.lateness()));
-    print("relay: " + relay(status), "");
+    print(status.kafka() ? "relay: " + relay(status) : "Kafka: not used", "");
     print(budgets(status));
     print("");
     print(processes(status));

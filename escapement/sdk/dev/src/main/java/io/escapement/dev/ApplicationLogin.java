@@ -8,8 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
@@ -25,9 +27,11 @@ public final class ApplicationLogin {
       """
       select escapement.define_kafka_channel('kafka',
         array(select chr(c) || '*' from generate_series(1, 127) c where chr(c) ~ '[A-Za-z0-9._-]'))
-      where exists (select from escapement.kind where name = 'kafka' and topics = '{demo.reminders}')
+      from escapement.settings
+      where kafka and (
+        exists (select from escapement.kind where name = 'kafka' and topics = '{demo.reminders}')
         or not exists (select from escapement.kind where name = 'kafka'
-                       union all select from escapement.channel where name = 'kafka')""";
+                       union all select from escapement.channel where name = 'kafka'))""";
 
   /** The same for all contexts of a JVM, because they share the login. */
   private static final String PASSWORD = UUID.randomUUID().toString();
@@ -39,6 +43,7 @@ public final class ApplicationLogin {
   private static final int MAX_NAME = 36;
 
   private static final String BROKERS = "spring.kafka.bootstrap-servers";
+  private static final String KAFKA_ENABLED = "escapement.kafka.enabled";
 
   private final boolean sharedServer;
   private final Environment environment;
@@ -53,6 +58,12 @@ public final class ApplicationLogin {
     this.environment = environment;
     this.sharedServer = !prefix.isEmpty();
     this.name = prefix + nameFor(environment.getProperty("spring.application.name", "application"));
+  }
+
+  /** The application's {@code escapement.kafka.enabled}, if it is set. */
+  public static Optional<Boolean> wantsKafka(Environment environment) {
+    return Optional.ofNullable(
+        Binder.get(environment).bind(KAFKA_ENABLED, Boolean.class).orElse(null));
   }
 
   static String nameFor(String application) {
@@ -100,7 +111,10 @@ public final class ApplicationLogin {
     properties.put("spring.datasource.url", servers.jdbcUrl());
     properties.put("spring.datasource.username", name);
     properties.put("spring.datasource.password", PASSWORD);
-    properties.put("escapement.kafka.bootstrap-servers", servers.bootstrapServers());
+    properties.put(KAFKA_ENABLED, String.valueOf(servers.hasKafka()));
+    if (servers.hasKafka()) {
+      properties.put("escapement.kafka.bootstrap-servers", servers.bootstrapServers());
+    }
     properties.put("escapement.topics.prefix", servers.topicsPrefix());
     // These servers have ingest and a relay, and none of the TLS of the application's own brokers.
     properties.put("escapement.server.enabled", "false");

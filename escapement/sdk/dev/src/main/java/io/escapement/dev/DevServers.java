@@ -14,6 +14,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -49,19 +50,28 @@ final class DevServers {
     Binder properties = Binder.get(environment);
     ApplicationLogin login = new ApplicationLogin(environment, "");
     UpProcess servers = running;
+    Optional<Boolean> kafka = ApplicationLogin.wantsKafka(environment);
+    if (servers != null && kafka.orElse(servers.hasKafka()) != servers.hasKafka()) {
+      // The property has changed before a restart by the developer tools.
+      servers.process().toHandle().destroy();
+      servers = null;
+    }
     if (servers == null || !servers.process().isAlive()) {
       servers =
           start(
               Path.of(properties.bind(DIRECTORY, String.class).orElse(".escapement"))
                   .toAbsolutePath()
                   .normalize(),
-              properties.bind("escapement.dev.postgres-port", Integer.class).orElse(0));
+              properties.bind("escapement.dev.postgres-port", Integer.class).orElse(0),
+              kafka);
       running = servers;
     }
     environment
         .getPropertySources()
         .addFirst(new MapPropertySource("escapementDev", login.setUp(servers, SUPERUSER, "")));
-    ApplicationLogin.offerBroker(environment, servers);
+    if (servers.hasKafka()) {
+      ApplicationLogin.offerBroker(environment, servers);
+    }
     for (String script : properties.bind(SQL, Bindable.listOf(String.class)).orElseGet(List::of)) {
       execute(servers, SQL + ": " + script, read(script));
     }
@@ -69,7 +79,10 @@ final class DevServers {
     LOG.info(
         "Development servers: database %s (user %s), Kafka %s, console %s"
             .formatted(
-                servers.jdbcUrl(), login.name(), servers.bootstrapServers(), servers.console()));
+                servers.jdbcUrl(),
+                login.name(),
+                servers.hasKafka() ? servers.bootstrapServers() : "not used",
+                servers.console()));
   }
 
   private static String read(String script) {
@@ -89,8 +102,10 @@ final class DevServers {
     }
   }
 
-  private static UpProcess start(Path directory, int postgresPort) {
-    LOG.info("Starting PostgreSQL, Kafka and Escapement in " + directory);
+  private static UpProcess start(Path directory, int postgresPort, Optional<Boolean> kafka) {
+    LOG.info(
+        "Starting PostgreSQL%s and Escapement in %s"
+            .formatted(kafka.orElse(true) ? ", Kafka" : "", directory));
     try {
       if (Files.notExists(directory)) {
         Files.writeString(Files.createDirectories(directory).resolve(".gitignore"), "*\n");
@@ -106,7 +121,7 @@ final class DevServers {
             "--data-dir=" + directory,
             "--up-postgres-port=" + postgresPort,
             "--up-kafka-port=0"),
-        Map.of(),
+        kafka.map(enabled -> Map.of("kafka.enabled", enabled.toString())).orElseGet(Map::of),
         LOG::error);
   }
 

@@ -55,7 +55,14 @@ public final class UpProcess {
     return address("ledgerUrl");
   }
 
+  public boolean hasKafka() {
+    return !addresses.contains("\"bootstrapServers\":null");
+  }
+
   public String bootstrapServers() {
+    if (!hasKafka()) {
+      throw new IllegalStateException("there is no broker, because kafka.enabled is false");
+    }
     return address("bootstrapServers");
   }
 

@@ -7,6 +7,7 @@ import static io.escapement.config.ValueType.ledgerUrl;
 import static io.escapement.config.ValueType.limits;
 import static io.escapement.config.ValueType.names;
 import static io.escapement.config.ValueType.number;
+import static io.escapement.config.ValueType.optionalBoolean;
 import static io.escapement.config.ValueType.optionalText;
 import static io.escapement.config.ValueType.replicas;
 import static io.escapement.config.ValueType.text;
@@ -59,6 +60,12 @@ public enum Key {
   LEDGER_CONNECT_TIMEOUT(
       time("250ms", "5m"), "10s", "How long to wait for a database connection before failing."),
 
+  KAFKA_ENABLED(
+      optionalBoolean(),
+      "",
+      "Whether Escapement uses Kafka. `false`: it needs only PostgreSQL, and sends no events."
+          + " `migrate` and `setup` store the value in the ledger. Empty: as the ledger says; a new"
+          + " ledger uses Kafka."),
   KAFKA_BOOTSTRAP_SERVERS(
       brokers(),
       "127.0.0.1:19092",

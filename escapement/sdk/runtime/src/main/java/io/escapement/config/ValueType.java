@@ -97,6 +97,13 @@ record ValueType(String placeholder, Function<String, ?> parser) {
         });
   }
 
+  /** True, false or empty. */
+  static ValueType optionalBoolean() {
+    ValueType given = choice("true|false", "true", "false");
+    return new ValueType(
+        given.placeholder(), text -> text.isEmpty() ? text : given.parser().apply(text));
+  }
+
   static ValueType number(int min, int max) {
     String cure = "write a whole number from " + min + " to " + max;
     return new ValueType(

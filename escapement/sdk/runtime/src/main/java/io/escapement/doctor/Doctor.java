@@ -4,6 +4,7 @@ import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.doctor.TopicRules.Scope;
 import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerSettings;
@@ -39,7 +40,7 @@ public final class Doctor {
   public Report examine(Set<AffectedPart> named) {
     LedgerAccess ledger = LedgerAccess.examine(config, named);
     List<Finding> found = new ArrayList<>(ledger.findings());
-    if (!named.equals(Set.of(AffectedPart.CONSOLE))) {
+    if (ledger.usesKafka() && !named.equals(Set.of(AffectedPart.CONSOLE))) {
       try {
         examineKafka(named, ledger, found);
       } catch (KafkaUnavailableException e) {
@@ -56,10 +57,12 @@ public final class Doctor {
   /** What {@code setup} can't change about PostgreSQL. Needs neither a ledger nor a role. */
   public List<Finding> examineForSetup() {
     ServerChecks server = new ServerChecks(config.directLedger());
-    ServerChecks.WalSettings wal = server.walSettings();
     Findings found = new Findings().about("PostgreSQL");
-    LedgerRules.checkWal(wal.level(), wal.maxSlotKeepMegabytes(), found);
-    found.all().addAll(RelayAccess.checkSlot(server, config.text(Key.RELAY_SLOT)));
+    if (!KafkaMode.isOff(config)) {
+      ServerChecks.WalSettings wal = server.walSettings();
+      LedgerRules.checkWal(wal.level(), wal.maxSlotKeepMegabytes(), found);
+      found.all().addAll(RelayAccess.checkSlot(server, config.text(Key.RELAY_SLOT)));
+    }
     found.all().addAll(LedgerRules.checkSharedDatabase(server));
     return found.all();
   }
@@ -119,7 +122,7 @@ public final class Doctor {
       }
       Set<String> queues = Set.copyOf(ledger.queues());
       LedgerSettings settings = ledger.settings();
-      if (withKafka) {
+      if (withKafka && KafkaMode.usesKafka(config, settings)) {
         if (part == AffectedPart.INGEST || part == AffectedPart.RELAY) {
           found.addAll(IngestRules.checkOwner(config, settings));
         }

@@ -5,9 +5,11 @@ import static io.escapement.doctor.AffectedPart.DISPATCHER;
 import static io.escapement.doctor.AffectedPart.INGEST;
 import static io.escapement.doctor.AffectedPart.MIGRATE;
 import static io.escapement.doctor.AffectedPart.RELAY;
+import static java.util.stream.Collectors.joining;
 
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerException;
@@ -71,11 +73,17 @@ final class LedgerAccess {
   /** See {@link Doctor#examine}. */
   static LedgerAccess examine(Config config, Set<AffectedPart> named) {
     LedgerAccess access = new LedgerAccess(config, named);
-    if (named.isEmpty() || named.stream().anyMatch(ROLES::containsKey)) {
+    access.dropPartsOfKafka();
+    if (named.isEmpty() || access.parts.stream().anyMatch(ROLES::containsKey)) {
       access.found.addAll(attempt(SERVER, access::checkServer));
     }
     if (access.parts.contains(MIGRATE)) {
       access.found.addAll(access.judged(attempt("migrate", access::checkMigrate)));
+    }
+    if (access.named && access.parts.isEmpty()) {
+      String commands = named.stream().map(AffectedPart::command).collect(joining(" or "));
+      access.found.add(
+          new Finding(Finding.Severity.ERROR, named, "settings", KafkaMode.refusal(commands)));
     }
     return access;
   }
@@ -87,12 +95,18 @@ final class LedgerAccess {
     if (schema.stream().anyMatch(finding -> finding.severity() == Finding.Severity.ERROR)) {
       return false;
     }
+    LedgerSettings settings = ledger.settings();
+    Findings mode = new Findings().about("settings");
+    KafkaMode.conflict(config, settings).ifPresent(why -> mode.error("%s", why));
+    KafkaMode.leftBehind(config, settings).ifPresent(why -> mode.warning("%s", why));
+    found.addAll(mode.all());
     found.addAll(
         LedgerRules.check(
             ledger.preconditions(),
             ledger.kinds().size(),
             config.number(Key.LEDGER_POOL),
-            Instant.now()));
+            Instant.now(),
+            KafkaMode.usesKafka(config, settings)));
     return true;
   }
 
@@ -107,7 +121,20 @@ final class LedgerAccess {
   }
 
   List<Finding> findings() {
-    return found.stream().filter(finding -> !named || finding.concerns(parts)).toList();
+    return found.stream()
+        .filter(finding -> !named || parts.isEmpty() || finding.concerns(parts))
+        .toList();
+  }
+
+  /** Until the ledger is read, only the setting counts. */
+  boolean usesKafka() {
+    return settings == null ? !KafkaMode.isOff(config) : KafkaMode.usesKafka(config, settings);
+  }
+
+  private void dropPartsOfKafka() {
+    if (!usesKafka()) {
+      parts.removeAll(Set.of(RELAY, AffectedPart.VIEWS, AffectedPart.SUBMIT));
+    }
   }
 
   Set<AffectedPart> parts() {
@@ -153,15 +180,19 @@ final class LedgerAccess {
     }
     if (!named) {
       checkWithAnyRole(login);
+      dropPartsOfKafka();
     }
-    Set<Role> roles = neededRoles();
-    for (Role role : roles) {
-      found.addAll(judged(tryRole(role)));
+    for (Role role : Role.values()) {
+      // The first role reads the ledger's mode, on which the others depend.
+      if (neededRoles().contains(role)) {
+        found.addAll(judged(tryRole(role)));
+      }
+      dropPartsOfKafka();
     }
-    checkGrants(server.grants(), roles);
+    checkGrants(server.grants(), neededRoles());
     found.addAll(LedgerRules.checkZoneData(server::instantOf));
     found.addAll(LedgerRules.checkSharedDatabase(server));
-    if (!named || parts.contains(RELAY)) {
+    if (named ? parts.contains(RELAY) : usesKafka()) {
       found.addAll(RelayAccess.checkServer(config));
     }
     if (parts.contains(RELAY)) {
@@ -197,7 +228,9 @@ final class LedgerAccess {
   private Set<Role> neededRoles() {
     Set<Role> roles = EnumSet.noneOf(Role.class);
     ROLES.forEach((part, role) -> roles.addAll(parts.contains(part) ? Set.of(role) : Set.of()));
-    if (parts.contains(INGEST) && Boolean.parseBoolean(config.text(Key.INGEST_COMMANDS))) {
+    if (parts.contains(INGEST)
+        && usesKafka()
+        && Boolean.parseBoolean(config.text(Key.INGEST_COMMANDS))) {
       roles.add(Role.OPERATOR);
     }
     return roles;

@@ -48,13 +48,17 @@ final class LedgerRules {
    * @param kinds how many are defined
    * @param poolSize connections that one part may open
    * @param now time of this machine when the preconditions were read
+   * @param kafka whether a relay must read the log
    */
-  static List<Finding> check(Preconditions facts, int kinds, int poolSize, Instant now) {
+  static List<Finding> check(
+      Preconditions facts, int kinds, int poolSize, Instant now, boolean kafka) {
     Findings found = new Findings();
     Findings server = found.about("PostgreSQL");
     checkServer(facts, poolSize, server);
     checkDurability(facts, server);
-    checkReplication(facts, server);
+    if (kafka) {
+      checkReplication(facts, server);
+    }
     checkLimits(facts, found.about("limits"));
     if (kinds == 0) {
       found

@@ -66,6 +66,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public static Cluster connect(Config config) {
+    KafkaMode.require(config, "this command");
     Duration timeout = config.time(Key.KAFKA_TIMEOUT);
     Map<String, Object> properties = new HashMap<>(config.kafkaClient());
     properties.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) timeout.toMillis());

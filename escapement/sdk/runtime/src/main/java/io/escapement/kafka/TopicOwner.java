@@ -50,7 +50,7 @@ public final class TopicOwner {
         return Optional.empty();
       }
       owner = "the ledger " + claim.get().ledger();
-    } else if (!ledger.hasDecided()
+    } else if (!(ledger.kafka() && ledger.hasDecided())
         && topics.contains(names.receipts())
         && hadRecords(names.receipts())) {
       // An installation that has not claimed its topics yet.

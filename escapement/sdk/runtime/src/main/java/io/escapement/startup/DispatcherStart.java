@@ -20,8 +20,10 @@ import io.escapement.dispatcher.limits.Outages;
 import io.escapement.doctor.AffectedPart;
 import io.escapement.doctor.Doctor;
 import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.kafka.KafkaUnavailableException;
 import io.escapement.kafka.Topics;
+import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.RecordCalls;
 import io.escapement.ledger.wake.WakeUps;
@@ -128,18 +130,20 @@ public final class DispatcherStart {
     Channels allChannels = valid(() -> withHttpChannels(config, channels));
     DispatchLedger ledger = null;
     try {
+      ledger = new DispatchLedger(config.ledger());
+      boolean usesKafka = usesKafka(config, ledger.settings());
       boolean withKafka =
-          !Boolean.parseBoolean(config.text(Key.START_WAIT)) || kafkaAnswers(config);
+          usesKafka && (!Boolean.parseBoolean(config.text(Key.START_WAIT)) || kafkaAnswers(config));
       if (withKafka && declared.isEmpty()) {
         requireTopics(config);
       }
-      ledger = new DispatchLedger(config.ledger());
       first.accept(ledger);
       Config fitted = config;
       Collection<String> declaredQueues = List.of();
       Set<String> formerQueues = new HashSet<>();
       Supplier<Collection<String>> follower = List::of;
-      List<RecordCalls.KafkaRoute> routes = publishes ? kafkaRoutes(ledger) : List.of();
+      List<RecordCalls.KafkaRoute> routes =
+          publishes && usesKafka ? kafkaRoutes(ledger) : List.of();
       if (!declared.isEmpty() || !routes.isEmpty()) {
         ServedQueues queues = ServedQueues.declare(ledger, declared);
         routes.forEach(route -> queues.add(route.channel(), route.queue()));
@@ -167,7 +171,7 @@ public final class DispatcherStart {
           ledger,
           ownHandlers,
           allChannels,
-          new DispatcherOptions(interceptors, renamed, follower),
+          new DispatcherOptions(interceptors, renamed, follower, usesKafka),
           wakeUps,
           queue -> checks.pending(queue, withKafka));
     } catch (RuntimeException | Error e) {
@@ -182,8 +186,13 @@ public final class DispatcherStart {
   /** Whether the login may claim a Kafka channel. */
   public static boolean mayPublish(Config config) {
     try (DispatchLedger ledger = new DispatchLedger(config.ledger().withPoolSize(1))) {
-      return !kafkaRoutes(ledger).isEmpty();
+      return !KafkaMode.isOff(config) && !kafkaRoutes(ledger).isEmpty();
     }
+  }
+
+  private static boolean usesKafka(Config config, LedgerSettings ledger) {
+    KafkaMode.leftBehind(config, ledger).ifPresent(LOG::warn);
+    return !KafkaMode.isOff(KafkaMode.resolve(config, ledger));
   }
 
   private static List<RecordCalls.KafkaRoute> kafkaRoutes(DispatchLedger ledger) {

@@ -208,7 +208,7 @@ class LedgerRulesTest {
             above,
             clock);
     List<Finding> found = new ArrayList<>(LedgerRules.check(schema));
-    found.addAll(LedgerRules.check(facts, kinds, 20, NOW));
+    found.addAll(LedgerRules.check(facts, kinds, 20, NOW, true));
     return found;
   }
 }

@@ -34,7 +34,8 @@ public final class KafkaDefaults {
   /** Fills in missing settings from the application's clients, if these use the same brokers. */
   public static void addTo(Map<String, String> settings, ApplicationContext context) {
     String key = Key.KAFKA_BOOTSTRAP_SERVERS.key();
-    if (settings.containsKey(key) && settings.containsKey("kafka.security.protocol")) {
+    if ("false".equalsIgnoreCase(settings.get(Key.KAFKA_ENABLED.key()))
+        || (settings.containsKey(key) && settings.containsKey("kafka.security.protocol"))) {
       return;
     }
     BootBeans beans = new BootBeans(context);

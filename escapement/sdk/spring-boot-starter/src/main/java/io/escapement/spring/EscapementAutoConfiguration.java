@@ -7,6 +7,7 @@ import io.escapement.boot.ClientLogs;
 import io.escapement.client.ClientConfig;
 import io.escapement.client.EscapementClient;
 import io.escapement.config.Config;
+import io.escapement.kafka.KafkaMode;
 import io.escapement.tasks.Publisher;
 import io.escapement.tasks.Schedules;
 import io.escapement.tasks.Tasks;
@@ -89,7 +90,8 @@ public class EscapementAutoConfiguration {
   @Bean
   @Lazy
   @ConditionalOnMissingBean
-  EscapementClient escapementClient(ClientConfig config) {
+  EscapementClient escapementClient(ClientConfig config, Config settings) {
+    KafkaMode.require(settings, "EscapementClient");
     return ClientLogs.quietly(() -> EscapementClient.connectInBackground(config));
   }
 

@@ -74,7 +74,7 @@ final class ServerWatch implements SmartLifecycle {
 
   private void report(Optional<String> found) {
     if (suspected && !found.equals(trouble)) {
-      found.ifPresentOrElse(LOG::warn, () -> LOG.info("ingest and the relay are working"));
+      found.ifPresentOrElse(LOG::warn, () -> LOG.info("the server is working"));
       trouble = found;
     }
     suspected = found.isPresent();

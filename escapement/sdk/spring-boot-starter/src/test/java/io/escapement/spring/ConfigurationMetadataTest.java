@@ -39,7 +39,7 @@ class ConfigurationMetadataTest {
     add(
         "server.enabled",
         "false",
-        "Whether this process runs ingest and the relay. It needs the dependency escapement-server.");
+        "Whether this process runs ingest and, with Kafka, the relay. It needs the dependency escapement-server.");
     add("client.tenant", "default", "Tenant of requests that name none.");
     add("dispatcher.enabled", "true", "Whether this process runs tasks.");
     add(

@@ -29,6 +29,7 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
   @Override
   public void beforeTestClass(TestContext test) {
     if (isOurs(test) && test.hasApplicationContext()) {
+      useServersOf(test.getApplicationContext());
       LISTENERS.stopAllExcept(test.getApplicationContext());
       LISTENERS.resume(test.getApplicationContext());
     }
@@ -38,6 +39,7 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
   @Override
   public void prepareTestInstance(TestContext test) {
     if (isOurs(test)) {
+      useServersOf(test.getApplicationContext());
       DISPATCHERS.register(test.getApplicationContext());
       LISTENERS.register(test.getApplicationContext());
     }
@@ -48,9 +50,10 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
     EscapementTest annotation = ServersCustomizerFactory.annotation(test.getTestClass());
     if (annotation != null) {
       ApplicationContext context = test.getApplicationContext();
+      useServersOf(context);
       LISTENERS.stopAllExcept(context);
       DISPATCHERS.stopAllExcept(context);
-      if (ServersCustomizer.HAS_KAFKA) {
+      if (ServersCustomizer.HAS_KAFKA && Servers.running().up().hasKafka()) {
         TestEscapement.INSTANCE.watchListeners(
             context.getBean(ListenerContainers.class)::awaitBacklog);
       }
@@ -99,6 +102,7 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
   public void afterTestClass(TestContext test) {
     if (HAS_STARTER && isOurs(test)) {
       if (test.hasApplicationContext()) {
+        useServersOf(test.getApplicationContext());
         // Registers the context's dispatchers, in case no test has run.
         DISPATCHERS.register(test.getApplicationContext());
       }
@@ -107,6 +111,10 @@ final class CleanLedgerListener extends AbstractTestExecutionListener {
         cleaner().afterTestClass();
       }
     }
+  }
+
+  private static void useServersOf(ApplicationContext context) {
+    context.getBean(ServersCustomizer.SERVERS, Servers.class).makeCurrent();
   }
 
   private static LedgerCleaner cleaner() {

@@ -1,5 +1,6 @@
 package io.escapement.test;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.testcontainers.DockerClientFactory;
@@ -19,7 +20,7 @@ final class Containers {
   private Containers() {}
 
   /** Returns the settings with the servers' addresses. */
-  static Map<String, String> start() {
+  static Map<String, String> start(boolean withKafka) {
     if (!DockerClientFactory.instance().isDockerAvailable()) {
       throw new IllegalStateException(
           "Testcontainers finds no Docker engine; start one, or use"
@@ -39,14 +40,19 @@ final class Containers {
       // Docker would publish the port, and its superuser, to the whole network.
       postgres.setPortBindings(List.of("127.0.0.1::" + POSTGRES_PORT));
     }
-    KafkaContainer kafka = new KafkaContainer("apache/kafka:4.4.0");
-    Startables.deepStart(postgres, kafka).join();
-    return Map.of(
+    Map<String, String> addresses = new HashMap<>();
+    if (withKafka) {
+      KafkaContainer kafka = new KafkaContainer("apache/kafka:4.4.0");
+      Startables.deepStart(postgres, kafka).join();
+      addresses.put(ServerChoice.KAFKA, kafka.getBootstrapServers());
+    } else {
+      postgres.start();
+    }
+    addresses.put(
         ServerChoice.LEDGER_URL,
         "jdbc:postgresql://%s:%s/escapement"
             .formatted(
-                local ? "127.0.0.1" : postgres.getHost(), postgres.getMappedPort(POSTGRES_PORT)),
-        ServerChoice.KAFKA,
-        kafka.getBootstrapServers());
+                local ? "127.0.0.1" : postgres.getHost(), postgres.getMappedPort(POSTGRES_PORT)));
+    return addresses;
   }
 }

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * JVM.
  *
  * <p>The system property {@code escapement-test.servers} chooses the servers: {@code embedded} (the
- * default), {@code containers} or {@code given}. See {@code docs/reference/testing.md}.
+ * default), {@code containers} or {@code given}. With {@code escapement-test.kafka.enabled=false},
+ * no broker starts. See {@code docs/reference/testing.md}.
  */
 public final class EscapementExtension implements BeforeAllCallback, AfterEachCallback {
 
@@ -47,19 +48,19 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
   /** For {@code spring.datasource.url}. Only given servers check passwords. */
   public String jdbcUrl() {
     prepare();
-    return Servers.running().up().jdbcUrl();
+    return Servers.standard().up().jdbcUrl();
   }
 
   /** For {@code escapement.kafka.bootstrap-servers}. */
   public String bootstrapServers() {
     prepare();
-    return Servers.running().up().bootstrapServers();
+    return Servers.standard().up().bootstrapServers();
   }
 
   /** For {@code escapement.topics.prefix}. On given servers, each JVM has its own topics. */
   public String topicsPrefix() {
     prepare();
-    return Servers.running().up().topicsPrefix();
+    return Servers.standard().up().topicsPrefix();
   }
 
   /**
@@ -86,13 +87,13 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
    * @throws IllegalStateException if something is still due after a minute; it may have no handler
    */
   public void advance(Duration time) {
-    TimeTravel.withoutClock(Servers.running()).advance(time);
+    TimeTravel.withoutClock(Servers.standard()).advance(time);
   }
 
   /** Executes SQL as the database's superuser. */
   public void execute(String sql) {
     prepare();
-    Servers.running().execute(sql);
+    Servers.standard().execute(sql);
   }
 
   @Override
@@ -102,8 +103,8 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   @Override
   public synchronized void afterEach(ExtensionContext context) {
-    Servers.running().query(CANCEL);
-    Servers.running().execute(LedgerCleaner.REFILL_LIMITS);
+    Servers.standard().query(CANCEL);
+    Servers.standard().execute(LedgerCleaner.REFILL_LIMITS);
     if (provider != null) {
       provider.reset();
     }
@@ -111,6 +112,6 @@ public final class EscapementExtension implements BeforeAllCallback, AfterEachCa
 
   /** Spring asks for the addresses before the tests begin if a test has a single instance. */
   private void prepare() {
-    Servers.running().executeOnce(script);
+    Servers.standard().executeOnce(script);
   }
 }

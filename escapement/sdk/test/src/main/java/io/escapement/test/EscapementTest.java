@@ -15,7 +15,7 @@ import org.springframework.core.annotation.AliasFor;
  * A {@link SpringBootTest} on a real PostgreSQL, a real Kafka and Escapement.
  *
  * <p>They replace the application's database and brokers, except brokers that the test itself
- * names.
+ * names. With {@code escapement.kafka.enabled=false}, no broker starts.
  *
  * <p>Each test begins with a ledger without tasks. Inject {@link TestEscapement} to let time pass;
  * the application's {@link java.time.Clock} bean moves with it. All tests of a JVM share the

@@ -20,14 +20,19 @@ record ServerChoice(Source source, Map<String, String> settings) {
 
   static final String LEDGER_URL = "ledger.url";
   static final String KAFKA = "kafka.bootstrap-servers";
+  private static final String KAFKA_ENABLED = "kafka.enabled";
   private static final String USER = "ledger.user";
   private static final String PASSWORD = "ledger.password";
 
   /** Not "escapement.", because the Spring Boot starter refuses unknown properties there. */
   private static final String PREFIX = "escapement-test.";
 
-  static ServerChoice of(Properties properties) {
+  /** {@code kafka} is the application's wish, which a system property overrides. */
+  static ServerChoice of(Properties properties, boolean kafka) {
     Map<String, String> settings = new TreeMap<>();
+    if (!kafka) {
+      settings.put(KAFKA_ENABLED, "false");
+    }
     for (String name : properties.stringPropertyNames()) {
       if (name.startsWith(PREFIX)) {
         settings.put(name.substring(PREFIX.length()), properties.getProperty(name));
@@ -35,8 +40,9 @@ record ServerChoice(Source source, Map<String, String> settings) {
     }
     Source source = parse(settings.getOrDefault("servers", "embedded"));
     settings.remove("servers");
+    ServerChoice choice = new ServerChoice(source, settings);
     if (source == Source.GIVEN) {
-      for (String name : List.of(LEDGER_URL, KAFKA)) {
+      for (String name : choice.hasKafka() ? List.of(LEDGER_URL, KAFKA) : List.of(LEDGER_URL)) {
         if (!settings.containsKey(name)) {
           throw new IllegalStateException("given servers need an address; add -D" + PREFIX + name);
         }
@@ -50,7 +56,11 @@ record ServerChoice(Source source, Map<String, String> settings) {
         }
       }
     }
-    return new ServerChoice(source, settings);
+    return choice;
+  }
+
+  boolean hasKafka() {
+    return !"false".equalsIgnoreCase(settings.get(KAFKA_ENABLED));
   }
 
   String user() {

@@ -23,38 +23,78 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The servers that all tests of a JVM share, and SQL on them as the superuser. */
-record Servers(ServerChoice choice, UpProcess up) {
+/**
+ * The servers that the tests of a JVM share, and SQL on them as the superuser. A ledger has one
+ * mode, so tests with Kafka and tests without it have separate servers.
+ */
+final class Servers {
 
   /** How long a test waits for tasks. */
   static final Duration LIMIT = Duration.ofSeconds(60);
 
   private static final Duration CHECK = Duration.ofMillis(20);
-  private static final Set<String> EXECUTED = new HashSet<>();
-
-  /** For the kit's own queries: a new session would compile the ledger's functions again. */
-  private static final Queue<Connection> IDLE = new ConcurrentLinkedQueue<>();
 
   /** Less than the 30 seconds that Surefire gives a JVM to end. The process goes on stopping. */
   private static final int STOP_SECONDS = 20;
 
-  private static @Nullable Servers running;
-  private static @Nullable String failure;
+  /** By whether they have Kafka. */
+  private static final Map<Boolean, Servers> STARTED = new HashMap<>();
 
-  /** The servers of this JVM, started by the first call. If that failed, every call says why. */
-  static synchronized Servers running() {
+  private static final Map<Boolean, String> FAILURES = new HashMap<>();
+  private static volatile @Nullable Servers current;
+
+  private final ServerChoice choice;
+  private final UpProcess up;
+  private final Set<String> executed = new HashSet<>();
+
+  /** For the kit's own queries: a new session would compile the ledger's functions again. */
+  private final Queue<Connection> idle = new ConcurrentLinkedQueue<>();
+
+  private Servers(ServerChoice choice, UpProcess up) {
+    this.choice = choice;
+    this.up = up;
+  }
+
+  /**
+   * The first call starts them. If that failed, every call says why.
+   *
+   * @param kafka the application's wish, which a system property overrides
+   */
+  static synchronized Servers of(boolean kafka) {
+    ServerChoice choice = ServerChoice.of(System.getProperties(), kafka);
+    String failure = FAILURES.get(choice.hasKafka());
     if (failure != null) {
       throw new IllegalStateException(failure);
     }
-    if (running == null) {
-      try {
-        running = start(ServerChoice.of(System.getProperties()));
-      } catch (RuntimeException e) {
-        failure = e.getMessage();
-        throw e;
-      }
+    try {
+      return STARTED.computeIfAbsent(choice.hasKafka(), _ -> start(choice));
+    } catch (RuntimeException e) {
+      FAILURES.put(choice.hasKafka(), String.valueOf(e.getMessage()));
+      throw e;
     }
-    return running;
+  }
+
+  /** Those that the system properties alone ask for. */
+  static Servers standard() {
+    return of(true);
+  }
+
+  /** Those of the current {@link EscapementTest}. */
+  static Servers running() {
+    Servers servers = current;
+    return servers == null ? standard() : servers;
+  }
+
+  void makeCurrent() {
+    current = this;
+  }
+
+  ServerChoice choice() {
+    return choice;
+  }
+
+  UpProcess up() {
+    return up;
   }
 
   /** Reads a script from the class path. */
@@ -69,12 +109,12 @@ record Servers(ServerChoice choice, UpProcess up) {
     }
   }
 
-  /** Executes a script unless this JVM has done so before. */
+  /** Executes a script unless it has run on these servers before. */
   void executeOnce(String script) {
-    synchronized (EXECUTED) {
-      if (!EXECUTED.contains(script)) {
+    synchronized (executed) {
+      if (!executed.contains(script)) {
         execute(script);
-        EXECUTED.add(script);
+        executed.add(script);
       }
     }
   }
@@ -91,14 +131,14 @@ record Servers(ServerChoice choice, UpProcess up) {
   /** Returns the first value of the first row. */
   @Nullable String query(String sql, Object... arguments) {
     try {
-      Connection connection = IDLE.poll();
+      Connection connection = idle.poll();
       if (connection == null || !connection.isValid(0)) {
         connection = connect();
       }
       try {
         return query(connection, sql, arguments);
       } finally {
-        IDLE.add(connection);
+        idle.add(connection);
       }
     } catch (SQLException e) {
       throw new IllegalStateException(e.getMessage(), e);
@@ -136,7 +176,7 @@ record Servers(ServerChoice choice, UpProcess up) {
     Map<String, String> settings = new HashMap<>(choice.settings());
     if (choice.source() == ServerChoice.Source.CONTAINERS) {
       requireTestcontainers();
-      settings.putAll(Containers.start());
+      settings.putAll(Containers.start(choice.hasKafka()));
     }
     UpProcess up =
         UpProcess.start(List.of("--attached=" + choice.source()), settings, System.err::println);

@@ -2,6 +2,10 @@ package io.escapement.test;
 
 import io.escapement.dev.ApplicationLogin;
 import io.escapement.tasks.TimeShift;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Clock;
 import java.time.ZoneId;
 import java.util.HashMap;
@@ -25,6 +29,7 @@ record ServersCustomizer(List<String> scripts, List<String> stubChannels)
     implements ContextCustomizer {
 
   static final String SOURCE = "escapementTest";
+  static final String SERVERS = "escapementTestServers";
 
   static final boolean HAS_KAFKA =
       ClassUtils.isPresent(
@@ -39,7 +44,9 @@ record ServersCustomizer(List<String> scripts, List<String> stubChannels)
       ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
     List<String> sql = scripts.stream().map(Servers::script).toList();
     ConfigurableEnvironment environment = context.getEnvironment();
-    Servers servers = Servers.running();
+    Servers servers = Servers.of(ApplicationLogin.wantsKafka(environment).orElse(true));
+    servers.makeCurrent();
+    context.getBeanFactory().registerSingleton(SERVERS, servers);
     // Roles belong to the whole server, where the application's real login may exist.
     String prefix =
         servers.choice().source() == ServerChoice.Source.GIVEN
@@ -72,9 +79,20 @@ record ServersCustomizer(List<String> scripts, List<String> stubChannels)
               .replace(SOURCE, new MapPropertySource(SOURCE, properties));
           replaceConnections(
               beans,
-              new BrokerProperties(
-                  environment, servers.up().bootstrapServers(), servers.choice().isPlaintext()));
+              new BrokerProperties(environment, broker(servers), servers.choice().isPlaintext()));
         });
+  }
+
+  /** Without a broker, the application's clients must still not reach its real ones. */
+  private static String broker(Servers servers) {
+    if (servers.up().hasKafka()) {
+      return servers.up().bootstrapServers();
+    }
+    try (ServerSocket unused = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+      return "127.0.0.1:" + unused.getLocalPort();
+    } catch (IOException e) {
+      throw new UncheckedIOException("no port is free", e);
+    }
   }
 
   /** Overrides the brokers in the properties, and the servers in the application's beans. */

@@ -1,12 +1,25 @@
 package io.escapement.test;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.util.Properties;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ServerChoiceTest {
+
+  @Test
+  void aSystemPropertyOverridesWhetherTheApplicationWantsKafka() {
+    Properties properties = new Properties();
+    properties.setProperty("escapement-test.servers", "given");
+    properties.setProperty("escapement-test.ledger.url", "x");
+    assertThat(ServerChoice.of(properties, false).hasKafka()).as("needs no broker").isFalse();
+    properties.setProperty("escapement-test.kafka.bootstrap-servers", "x");
+    properties.setProperty("escapement-test.kafka.enabled", "true");
+    assertThat(ServerChoice.of(properties, false).hasKafka()).isTrue();
+  }
 
   @ParameterizedTest
   @CsvSource(
@@ -26,7 +39,7 @@ class ServerChoiceTest {
     }
 
     assertThatIllegalStateException()
-        .isThrownBy(() -> ServerChoice.of(properties))
+        .isThrownBy(() -> ServerChoice.of(properties, true))
         .withMessageContaining(fix);
   }
 }

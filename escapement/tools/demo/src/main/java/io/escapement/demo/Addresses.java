@@ -3,6 +3,7 @@ package io.escapement.demo;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.kafka.KafkaMode;
 
 /** The output of {@code up --json}. */
 final class Addresses {
@@ -15,7 +16,9 @@ final class Addresses {
         .objectNode()
         .put("ledgerUrl", config.text(Key.LEDGER_URL))
         .put("ledgerUser", config.text(Key.LEDGER_USER))
-        .put("bootstrapServers", config.text(Key.KAFKA_BOOTSTRAP_SERVERS))
+        .put(
+            "bootstrapServers",
+            KafkaMode.isOff(config) ? null : config.text(Key.KAFKA_BOOTSTRAP_SERVERS))
         .put("topicsPrefix", config.text(Key.TOPICS_PREFIX))
         .put("console", console.isEmpty() ? null : console)
         .put("metrics", monitoring.isEmpty() ? null : monitoring + "/metrics")

@@ -6,10 +6,10 @@ import io.escapement.cli.StopSignal;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.console.Console;
-import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
 import io.escapement.embedded.TemporaryDatabase;
 import io.escapement.kafka.Cluster;
+import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -51,17 +51,17 @@ final class AttachedRun {
     switch (mode) {
       case DEVELOPMENT -> runKept(config);
       case EMBEDDED -> runTemporary(config);
-      case CONTAINERS -> runParts(config, false);
+      case CONTAINERS -> migrateAndRun(config);
       case GIVEN -> runIsolated(config);
     }
   }
 
   private void runKept(Config config) throws IOException, InterruptedException {
-    try (EmbeddedStack stack = EmbeddedStack.start(UpCommand.servers(config).creatingTopics())) {
+    EmbeddedStack.Config servers = UpCommand.servers(config).creatingTopics();
+    try (EmbeddedStack stack =
+        EmbeddedStack.start(LocalEscapement.neededServers(config, servers))) {
       UpCommand.logTo(stack.directory().resolve("logs"));
-      runParts(
-          config.withServers(stack.jdbcUrl(), EmbeddedDatabase.USER, stack.bootstrapServers()),
-          true);
+      runParts(LocalEscapement.migrate(config, stack), true);
     }
   }
 
@@ -78,7 +78,7 @@ final class AttachedRun {
   /** Others may use given servers, and the test kit cancels every task that it finds. */
   private void runIsolated(Config config) throws InterruptedException {
     String name = "escapement_test_" + UUID.randomUUID().toString().substring(0, 8);
-    try (Cluster cluster = Cluster.connect(config);
+    try (Cluster cluster = KafkaMode.isOff(config) ? null : Cluster.connect(config);
         TemporaryDatabase database =
             new TemporaryDatabase(
                 config.text(Key.LEDGER_URL),
@@ -86,27 +86,37 @@ final class AttachedRun {
                 config.text(Key.LEDGER_PASSWORD),
                 name)) {
       try {
-        runParts(
+        migrateAndRun(
             config
                 .with(Key.LEDGER_URL, database.url())
                 .with(Key.RELAY_SLOT, name)
-                .with(Key.TOPICS_PREFIX, name),
-            false);
+                .with(Key.TOPICS_PREFIX, name));
       } finally {
-        cluster.deleteTopicsStartingWith(name);
+        if (cluster != null) {
+          cluster.deleteTopicsStartingWith(name);
+        }
       }
     }
   }
 
-  private void runParts(Config config, boolean withConsole) throws InterruptedException {
+  private void migrateAndRun(Config config) throws InterruptedException {
     Assembly assembly = new Assembly(config);
     assembly.migrate();
+    runParts(assembly, false);
+  }
+
+  private void runParts(Assembly assembly, boolean withConsole) throws InterruptedException {
+    Config config = assembly.config();
     assembly.createTopics(List.of());
     try (Parts parts = new Parts();
         Console console = withConsole ? UpCommand.openConsole(config) : null) {
-      parts.add(assembly.startRelay());
-      parts.add(assembly.startIngest());
-      parts.add(assembly.startViews());
+      if (KafkaMode.isOff(config)) {
+        parts.add(assembly.startIngest());
+      } else {
+        parts.add(assembly.startRelay());
+        parts.add(assembly.startIngest());
+        parts.add(assembly.startViews());
+      }
       parts.awaitReady(LocalEscapement.READY_TIMEOUT);
       serve(assembly, parts, console == null ? "" : console.address());
     }

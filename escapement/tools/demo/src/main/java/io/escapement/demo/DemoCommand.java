@@ -61,9 +61,9 @@ public final class DemoCommand extends ConfiguredCommand implements OptionalComm
     return report(result, Duration.ofNanos(System.nanoTime() - startNanos));
   }
 
-  /** The lost answers of the provider must not be treated as an outage. */
+  /** The demo shows Kafka. The lost answers of the provider must not be treated as an outage. */
   private Config demoConfig() {
-    return config().with(Key.DISPATCHER_OUTAGE_CALLS, "0");
+    return config().with(Key.KAFKA_ENABLED, "true").with(Key.DISPATCHER_OUTAGE_CALLS, "0");
   }
 
   private Path shippedEvents() {

@@ -15,11 +15,13 @@ import io.escapement.demo.sample.SampleHandler;
 import io.escapement.demo.sample.SampleTraffic;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
+import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -60,6 +62,13 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
         Group.DISPATCHER,
         Group.CONSOLE,
         Group.MONITORING);
+  }
+
+  @Override
+  protected void addOptions(CommandSpec ownSpec) {
+    addNoKafka(
+        ownSpec,
+        "Start no broker. The data directory keeps this mode, until --set kafka.enabled=true.");
   }
 
   @Override
@@ -132,17 +141,35 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
 
   private void printIntroduction(LocalEscapement local, String monitoring, String console) {
     EmbeddedStack stack = local.stack();
-    String bootstrap = stack.bootstrapServers();
-    String requests = local.assembly().config().topics().requests();
+    Config config = local.assembly().config();
+    boolean kafka = !KafkaMode.isOff(config);
     print(
         "",
         "Escapement is up.",
         "  console     " + console,
-        "  Kafka       " + bootstrap,
+        "  Kafka       " + (kafka ? stack.bootstrapServers() : "not used"),
         "  PostgreSQL  %s user %s; passwords are not checked"
             .formatted(stack.jdbcUrl(), EmbeddedDatabase.USER),
         "  metrics     " + (monitoring.isEmpty() ? "off" : monitoring + "/metrics"),
-        "  log         " + stack.directory().resolve("logs").resolve("escapement.log"),
+        "  log         " + stack.directory().resolve("logs").resolve("escapement.log"));
+    String status = "  " + launcher() + " status" + flag(" --ledger-url=", stack.jdbcUrl());
+    String psql =
+        "  psql -h 127.0.0.1 -p %s -U %s %s -c "
+            .formatted(stack.postgresPort(), EmbeddedDatabase.USER, DATABASE);
+    if (kafka) {
+      printKafkaExamples(stack.bootstrapServers(), config.topics().requests(), status, psql);
+    } else {
+      print(
+          "",
+          "Try in another terminal:",
+          psql + "\"select escapement.enqueue('/me', '1', 'demo.reminder.send', '{}', 'north')\"",
+          status);
+    }
+    print("", "Ctrl-C stops it.");
+  }
+
+  private void printKafkaExamples(String bootstrap, String requests, String status, String psql) {
+    print(
         "  sample      "
             + (sample
                 ? "on; some tasks fail on purpose, and only the log file has their warnings"
@@ -150,14 +177,11 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
         "",
         "Try in another terminal:",
         "  " + launcher() + " submit " + example() + flag(" --kafka-bootstrap-servers=", bootstrap),
-        "  " + launcher() + " status" + flag(" --ledger-url=", stack.jdbcUrl()),
-        "  psql -h 127.0.0.1 -p %s -U %s %s -c 'table escapement.backlog'"
-            .formatted(stack.postgresPort(), EmbeddedDatabase.USER, DATABASE),
+        status,
+        psql + "'table escapement.backlog'",
         "  kafka-console-producer.sh --bootstrap-server " + bootstrap + " --topic " + requests,
         "    and enter: {\"specversion\":\"1.0\",\"source\":\"/me\",\"id\":\"1\",\"tenant\":\"north\","
-            + "\"type\":\"demo.reminder.send\",\"delayms\":3000}",
-        "",
-        "Ctrl-C stops it.");
+            + "\"type\":\"demo.reminder.send\",\"delayms\":3000}");
   }
 
   /** The flag that another command needs; empty if its default is right. */

@@ -2,9 +2,11 @@ package io.escapement.embedded;
 
 import io.escapement.embedded.EmbeddedStartException.Reason;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,7 @@ public final class EmbeddedStack implements AutoCloseable {
    * @param kafkaPort 0 for any free one
    * @param temporary whether the directory is deleted on close
    * @param createsTopics whether the broker creates the topics that clients ask for
+   * @param withBroker false: the broker starts only with {@link EmbeddedStack#startBroker}
    */
   public record Config(
       Path directory,
@@ -30,17 +33,31 @@ public final class EmbeddedStack implements AutoCloseable {
       int postgresPort,
       int kafkaPort,
       boolean temporary,
-      boolean createsTopics) {
+      boolean createsTopics,
+      boolean withBroker) {
 
     public Config(
         Path directory, String database, int postgresPort, int kafkaPort, boolean temporary) {
-      this(directory, database, postgresPort, kafkaPort, temporary, false);
+      this(directory, database, postgresPort, kafkaPort, temporary, false, true);
     }
 
     public Config creatingTopics() {
-      return new Config(directory, database, postgresPort, kafkaPort, temporary, true);
+      return new Config(directory, database, postgresPort, kafkaPort, temporary, true, withBroker);
+    }
+
+    public Config withoutBroker() {
+      return new Config(
+          directory, database, postgresPort, kafkaPort, temporary, createsTopics, false);
+    }
+
+    /** Whether PostgreSQL has run in the directory, and no broker has. */
+    public boolean hasOnlyPostgres() {
+      return Files.exists(directory.resolve(POSTGRES)) && Files.notExists(directory.resolve(KAFKA));
     }
   }
+
+  private static final String POSTGRES = "postgres";
+  private static final String KAFKA = "kafka";
 
   /** One class of each server; a distribution may have been built without them. */
   private static final List<String> SERVERS =
@@ -50,10 +67,13 @@ public final class EmbeddedStack implements AutoCloseable {
   private final Config config;
   private final DataDirectory directory;
   private final EmbeddedDatabase database;
-  private final EmbeddedBroker broker;
+  private @Nullable EmbeddedBroker broker;
 
   private EmbeddedStack(
-      Config config, DataDirectory directory, EmbeddedDatabase database, EmbeddedBroker broker) {
+      Config config,
+      DataDirectory directory,
+      EmbeddedDatabase database,
+      @Nullable EmbeddedBroker broker) {
     this.config = config;
     this.directory = directory;
     this.database = database;
@@ -76,13 +96,14 @@ public final class EmbeddedStack implements AutoCloseable {
     try {
       // Fails before the broker starts if this platform has no PostgreSQL.
       PostgresBinaries.forThisMachine();
-      Path postgres = directory.subdirectory("postgres");
-      Path kafka = directory.subdirectory("kafka");
+      Path postgres = directory.subdirectory(POSTGRES);
       OrphanedServer.stop(postgres);
       // Checked before a server starts, because it would have to be stopped again.
       Ports.require(config.postgresPort(), Reason.POSTGRES_PORT_TAKEN);
-      Ports.require(config.kafkaPort(), Reason.KAFKA_PORT_TAKEN);
-      return start(config, settings, directory, postgres, kafka);
+      if (config.withBroker()) {
+        Ports.require(config.kafkaPort(), Reason.KAFKA_PORT_TAKEN);
+      }
+      return start(config, settings, directory, postgres);
     } catch (RuntimeException e) {
       release(e, config, directory);
       throw e;
@@ -90,22 +111,14 @@ public final class EmbeddedStack implements AutoCloseable {
   }
 
   private static EmbeddedStack start(
-      Config config,
-      Map<String, String> settings,
-      DataDirectory directory,
-      Path postgres,
-      Path kafka) {
+      Config config, Map<String, String> settings, DataDirectory directory, Path postgres) {
     CompletableFuture<EmbeddedDatabase> databaseStart =
         CompletableFuture.supplyAsync(
             () -> EmbeddedDatabase.start(postgres, config.postgresPort(), settings),
             EmbeddedStack::runInThread);
     EmbeddedBroker broker = null;
     try {
-      broker =
-          EmbeddedBroker.start(
-              kafka,
-              config.kafkaPort(),
-              Map.of("auto.create.topics.enable", String.valueOf(config.createsTopics())));
+      broker = config.withBroker() ? newBroker(config, directory) : null;
       EmbeddedDatabase database = databaseStart.join();
       database.createDatabase(config.database());
       return new EmbeddedStack(config, directory, database, broker);
@@ -113,6 +126,20 @@ public final class EmbeddedStack implements AutoCloseable {
       RuntimeException cause = e instanceof CompletionException wrapped ? unwrap(wrapped) : e;
       stop(cause, broker, databaseStart);
       throw cause;
+    }
+  }
+
+  private static EmbeddedBroker newBroker(Config config, DataDirectory directory) {
+    return EmbeddedBroker.start(
+        directory.subdirectory(KAFKA),
+        config.kafkaPort(),
+        Map.of("auto.create.topics.enable", String.valueOf(config.createsTopics())));
+  }
+
+  /** Does nothing if it runs. */
+  public void startBroker() {
+    if (broker == null) {
+      broker = newBroker(config, directory);
     }
   }
 
@@ -132,7 +159,7 @@ public final class EmbeddedStack implements AutoCloseable {
   }
 
   public String bootstrapServers() {
-    return broker.bootstrapServers();
+    return Objects.requireNonNull(broker, "no broker was started").bootstrapServers();
   }
 
   public int postgresPort() {
@@ -156,7 +183,9 @@ public final class EmbeddedStack implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (DataDirectory held = directory) {
-      broker.close();
+      if (broker != null) {
+        broker.close();
+      }
       database.close();
       if (config.temporary()) {
         held.delete();

@@ -14,6 +14,8 @@ begin
   if array_position(p_expected, null) is not null then
     -- Nothing else keeps two processes from inserting the first position of the same partition.
     perform pg_advisory_xact_lock(hashtextextended('escapement: first position', 0));
+    -- Earlier releases don't know the mode, and their requests would get no receipts.
+    perform raise_fault(null, lack_of_kafka('reading a topic'));
   end if;
   for i in 1 .. c_partitions loop
     if p_next[i] < p_expected[i] then

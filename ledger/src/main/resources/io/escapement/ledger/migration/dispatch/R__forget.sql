@@ -132,7 +132,9 @@ begin
       select o.id from (select id, created_at from outbox order by id limit p_limit) o
       where o.created_at < v_before and not exists (
         select from pg_replication_slots
-        where plugin = 'pgoutput' and database = current_database())))
+        where plugin = 'pgoutput' and database = current_database())
+        -- After Kafka was added, they wait for the first relay.
+        and not exists (select from ledger l, relayed r where l.kafka_added_at is not null and r.id is null)))
     returning id
   )
   select greatest((select count(*) from actions), (select count(*) from events),

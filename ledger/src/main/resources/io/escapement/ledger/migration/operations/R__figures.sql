@@ -1,5 +1,5 @@
 -- Metrics of the whole ledger. "labels" alternates names and values. The leading relay publishes
--- them. A metric by kind, channel or another name has at most a hundred rows.
+-- them or, without Kafka, ingest. A metric by kind, channel or another name has at most a hundred rows.
 create or replace function escapement.figures()
 returns table (metric text, help text, labels text[], value double precision)
 language sql stable security definer set search_path = escapement, pg_temp as $$
@@ -43,4 +43,4 @@ language sql stable security definer set search_path = escapement, pg_temp as $$
   select * from key_figures();
 $$;
 grant execute on function escapement.figures
-  to escapement_relay, escapement_operator, escapement_reader;
+  to escapement_ingest, escapement_relay, escapement_operator, escapement_reader;

@@ -101,7 +101,8 @@ as $$
       ('relay', 'relay', 'no relay sends receipts, outcomes and hints to Kafka'),
       ('ingest', 'ingest', 'no ingest process reads requests'),
       ('dispatcher', 'dispatch', 'no dispatcher runs tasks')) p(part, command, effect)
-    where not exists (select from running r
+    where (p.part <> 'relay' or (select kafka from ledger))
+      and not exists (select from running r
                       where r.part = p.part and r.state <> 'WAITING'
                         and (r.part <> 'relay' or r.state = 'LEADER'))
       and not exists (select from without_kafka k where k.part = p.part)
@@ -181,6 +182,11 @@ as $$
     from running cross join lateral unnest(troubles) t(trouble)
     where t.trouble !~ '^(an open Kafka transaction blocks|can''t publish to) '
       and id not in (select id from without_kafka)
+    union all
+    select 13, 'LOOK', 'PROCESS_TROUBLED', format('%s on %s', part, host), l.kafka_added_at,
+           format('%s %s on %s was started before Kafka was added, and runs without it', part, pid, host),
+           'restart it without kafka.enabled=false'
+    from running, ledger l where started_at < l.kafka_added_at and version <> 'worker'
     union all
     select 14, 'LOOK', * from request_problems()
     union all

@@ -7,6 +7,7 @@ language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
   k kind;
 begin
+  perform raise_fault(null, lack_of_kafka('a Kafka channel'));
   perform require_channel_name(p_name), require_kind_name(p_name);
   perform lock_name('kind', p_name), lock_channel(p_name);
   select * into k from kind where name = p_name;

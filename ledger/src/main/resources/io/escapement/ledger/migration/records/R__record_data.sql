@@ -13,9 +13,10 @@ return p_source = '/' || p_topic and (p_topic like '%.later' or p_topic like '%.
 create or replace function escapement.no_kafka_channel(p_name text) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
-  return format('channel: there is no Kafka channel %L; an operator defines it with %s', cut(p_name, 128),
+  return coalesce(lack_of_kafka('publishing'), format(
+    'channel: there is no Kafka channel %L; an operator defines it with %s', cut(p_name, 128),
     case when p_name = 'kafka' then 'define_kafka_channel(), or with: escapement setup APPLICATION --topic TOPIC'
-         else 'define_kafka_channel()' end);
+         else 'define_kafka_channel()' end));
 end $$;
 
 -- Null if the request's data is not JSON.

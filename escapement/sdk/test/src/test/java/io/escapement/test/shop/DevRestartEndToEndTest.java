@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.OnlyWithChaos;
 import io.escapement.tasks.Publisher;
 import io.escapement.tasks.Tasks;
 import io.escapement.test.shop.Shop.Tick;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -62,6 +64,47 @@ class DevRestartEndToEndTest {
     }
     await().until(() -> !children.getFirst().isAlive());
     assertThat(data.resolve("postgres/postmaster.pid")).doesNotExist();
+  }
+
+  @Test
+  @OnlyWithChaos
+  void theServersStartWithoutABrokerAndGetOneWhenThePropertyChanges(@TempDir Path data) {
+    try (JavaProcess application =
+        JavaProcess.of(
+                AddsKafka.class,
+                "--spring.application.name=shop",
+                "--escapement.dev.enabled=true",
+                "--escapement.dev.directory=" + data)
+            .start()) {
+      application.awaitLine("ran"::equals);
+      assertThat(data.resolve("kafka")).doesNotExist();
+      application.send("restart");
+      application.awaitLine("published"::equals);
+      assertThat(application.awaitExit()).isZero();
+    }
+    await().until(() -> Files.notExists(data.resolve("postgres/postmaster.pid")));
+  }
+
+  public static final class AddsKafka {
+    private AddsKafka() {}
+
+    public static void main(String[] arguments) throws Exception {
+      System.setProperty("escapement.kafka.enabled", "false");
+      try (ConfigurableApplicationContext first = SpringApplication.run(Shop.class, arguments)) {
+        first.getBean(Tasks.class).schedule(new Tick(0));
+        await().atMost(JavaProcess.LIMIT).until(() -> first.getBean(Shop.class).ticks.size() == 1);
+      }
+      System.out.println("ran");
+      System.in.read();
+      System.setProperty("escapement.kafka.enabled", "true");
+      try (ConfigurableApplicationContext second =
+          SpringApplication.run(new Class<?>[] {Shop.class, Outbox.class}, arguments)) {
+        Outbox outbox = second.getBean(Outbox.class);
+        outbox.publisher.publish(new ProducerRecord<>(Outbox.TOPIC, "paid"));
+        await().atMost(JavaProcess.LIMIT).until(() -> "paid".equals(outbox.received));
+      }
+      System.out.println("published");
+    }
   }
 
   /** Restarts as Spring's developer tools do: libraries stay loaded. */

@@ -16,7 +16,9 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
 import io.escapement.api.TransactionalHandler;
+import io.escapement.client.EscapementClient;
 import io.escapement.spring.ApplicationDispatcher;
+import io.escapement.tasks.Publisher;
 import io.escapement.tasks.Recurrence;
 import io.escapement.tasks.Schedules;
 import io.escapement.tasks.TaskStatus.State;
@@ -51,6 +53,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
@@ -64,6 +67,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.PropertySource;
@@ -625,8 +629,40 @@ class SpringKitEndToEndTest {
     }
   }
 
+  /** It has servers of its own, and the next class is back on the first ones. */
   @Nested
   @Order(4)
+  @EscapementTest(
+      classes = Shop.class,
+      properties = {NAME, "escapement.kafka.enabled=false"})
+  class WithoutKafka {
+
+    @Test
+    void tasksRunAsTimePasses(
+        @Autowired TestEscapement escapement, @Autowired Tasks tasks, @Autowired Shop shop) {
+      tasks.schedule(new Tick(2), id("first").in(ofHours(1)));
+      escapement.advance(ofMinutes(150));
+      assertThat(shop.ticks).hasSize(2);
+      escapement.execute(
+          """
+          do $$ begin
+            assert not (select kafka from escapement.settings), 'mode';
+            assert not exists (table escapement.outbox), 'events';
+          end $$""");
+    }
+
+    @Test
+    void theClientAndThePublisherAreRefused(
+        @Autowired ApplicationContext context, @Autowired Publisher<String, String> publisher) {
+      assertThatThrownBy(() -> context.getBean(EscapementClient.class))
+          .hasMessageContaining("EscapementClient needs Kafka, but kafka.enabled is false");
+      assertThatThrownBy(() -> publisher.publish(new ProducerRecord<>("shop.paid", "paid")))
+          .hasMessageContaining("publishing needs Kafka, but kafka.enabled is false");
+    }
+  }
+
+  @Nested
+  @Order(5)
   @SpringBootTest(classes = ReleasedApplication.class)
   class TheExtensionAfterTheAnnotation extends ReleasedStyle {
 

@@ -1,4 +1,4 @@
-package io.escapement.relay;
+package io.escapement.ledger.operations;
 
 import io.escapement.ledger.Figure;
 import io.escapement.ledger.Ledger;
@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Publishes figures of the whole ledger as metrics. Only the leading relay reads them, every 15
- * seconds, so that a scrape never queries the database, and only one process reports them.
+ * Publishes figures of the whole ledger as metrics. It reads them every 15 seconds, so that a
+ * scrape never queries the database. Of the relays, only the leader does.
  */
-final class LedgerFigures implements Loop.Body {
+public final class LedgerFigures implements Loop.Body {
 
   private static final Duration INTERVAL = Duration.ofSeconds(15);
   private static final Duration STANDBY_INTERVAL = Duration.ofSeconds(1);
@@ -25,7 +25,7 @@ final class LedgerFigures implements Loop.Body {
   private final BooleanSupplier leads;
   private final Map<String, MultiGauge> gauges = new HashMap<>();
 
-  LedgerFigures(Ledger ledger, BooleanSupplier leads) {
+  public LedgerFigures(Ledger ledger, BooleanSupplier leads) {
     this.ledger = ledger;
     this.leads = leads;
   }
