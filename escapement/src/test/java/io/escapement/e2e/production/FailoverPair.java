@@ -86,6 +86,19 @@ final class FailoverPair implements AutoCloseable {
 
   /** Waits until it has a usable copy of the relay's slot, which takes some load. */
   void addStandby(boolean synchronous) throws Exception {
+    addStandbyWithoutSlot(synchronous);
+    await("the standby's copy of the relay's slot")
+        .pollInterval(Duration.ofMillis(500))
+        .until(
+            () -> {
+              // A slot moves on at these records, which the server writes only every 15 seconds.
+              primary.column("select pg_log_standby_snapshot()");
+              return !standby().column(Manual.readySlotQuery()).isEmpty();
+            });
+  }
+
+  /** For a ledger without a relay. */
+  void addStandbyWithoutSlot(boolean synchronous) throws Exception {
     String name = standby().name();
     standby().startAsStandby(primary);
     if (synchronous) {
@@ -95,14 +108,6 @@ final class FailoverPair implements AutoCloseable {
         ("select 1 from pg_stat_replication"
                 + " where application_name = '%s' and state = 'streaming' and sync_state = '%s'")
             .formatted(name, synchronous ? "sync" : "async"));
-    await("the standby's copy of the relay's slot")
-        .pollInterval(Duration.ofMillis(500))
-        .until(
-            () -> {
-              // A slot moves on at these records, which the server writes only every 15 seconds.
-              primary.column("select pg_log_standby_snapshot()");
-              return !standby().column(Manual.readySlotQuery()).isEmpty();
-            });
   }
 
   /** The standby gets nothing more. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 
 /** The processes of an installation, and what each command used before any fault. */
@@ -65,6 +66,20 @@ final class Fleet implements AutoCloseable {
       }
     }
     throw new AssertionError("no relay leads");
+  }
+
+  void killOne(Random random) {
+    running.remove(random.nextInt(running.size())).close();
+  }
+
+  /** Stops and starts one server after the other, with the installation's current settings. */
+  void restartInTurn() throws Exception {
+    for (RunningPart server : List.copyOf(running)) {
+      server.signal();
+      server.awaitOrderlyEnd();
+      running.remove(server);
+      startServers();
+    }
   }
 
   void killAll() {

@@ -72,6 +72,13 @@ final class Installation implements AutoCloseable {
       grant insert on shop.effect to server, dispatch;
       """;
 
+  private static final String NO_WAKE_UPS =
+      """
+      alter table escapement.wake_up disable trigger user;
+      create or replace function escapement.internal_take_wake_ups() returns text
+      language sql volatile return '';
+      """;
+
   private final String prefix;
   private final KafkaServers brokers;
   private final @Nullable TestCertificates tls;
@@ -81,6 +88,7 @@ final class Installation implements AutoCloseable {
   private final StubProvider provider;
   private final Witness witness;
   private int commands;
+  private boolean withKafka = true;
 
   /** Settings and logs go to {@code files}. Without certificates, nothing uses TLS or SCRAM. */
   Installation(
@@ -124,6 +132,20 @@ final class Installation implements AutoCloseable {
         .containsExactly("postgres");
   }
 
+  /** Whether the commands that follow leave out {@code kafka.enabled=false}. */
+  void useKafka(boolean use) {
+    withKafka = use;
+  }
+
+  boolean usesKafka() {
+    return withKafka;
+  }
+
+  /** Only polls and sweeps are left, and with Kafka its hints. */
+  void dropWakeUps() throws Exception {
+    database.primary().psql(DATABASE, NO_WAKE_UPS);
+  }
+
   /** Its processes start sooner with the classes that the other end-to-end tests have recorded. */
   void useRecordedClasses() throws Exception {
     javaOptions = Distribution.slim(files).javaOptionsOfParts() + " -Xms64m -Xmx256m";
@@ -148,11 +170,21 @@ final class Installation implements AutoCloseable {
   /** The application's producer, and its connection through PgBouncer. */
   SteadyLoad load(String tenant, long seed) {
     String url = database.pooledUrl() + "&prepareThreshold=0";
-    return new SteadyLoad(tenant, seed, brokers.client("submit"), topics().requests(), url);
+    SteadyLoad load = new SteadyLoad(tenant, seed, topics().requests(), url);
+    if (withKafka) {
+      sendThroughKafka(load);
+    }
+    return load;
   }
 
-  void migrate() throws Exception {
-    succeed(List.of(run("migrate", Access.POOLED, "migrate", "--ledger-user", "owner")));
+  void sendThroughKafka(SteadyLoad load) {
+    load.useKafka(brokers.client("submit"));
+  }
+
+  void migrate(String... flags) throws Exception {
+    List<String> arguments = new ArrayList<>(List.of("migrate", "--ledger-user", "owner"));
+    arguments.addAll(List.of(flags));
+    succeed(List.of(run("migrate", Access.POOLED, arguments.toArray(String[]::new))));
   }
 
   /** {@code doctor --part} must find no error for any of them. */
@@ -228,6 +260,9 @@ final class Installation implements AutoCloseable {
       settings.put("ledger.direct-url", settings.put("ledger.url", database.pooledUrl()));
     }
     settings.put("topics.prefix", prefix);
+    if (!withKafka) {
+      settings.put("kafka.enabled", "false");
+    }
     boolean dispatches = who.matches("server|dispatch");
     if (dispatches) {
       settings.put("dispatcher.channels", files.resolve("channels").toString());

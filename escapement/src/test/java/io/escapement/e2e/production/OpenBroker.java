@@ -1,26 +1,34 @@
 package io.escapement.e2e.production;
 
 import io.escapement.embedded.EmbeddedBroker;
+import io.escapement.embedded.TestPorts;
 import io.escapement.ledger.ScratchDirectory;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
 import org.apache.kafka.common.acl.AclBinding;
+import org.jspecify.annotations.Nullable;
 
 /** One broker in this JVM, which lets everybody do everything. */
 final class OpenBroker implements KafkaServers, AutoCloseable {
 
   private final Path directory = ScratchDirectory.create("kafka").deleteAtExit();
-  private EmbeddedBroker broker = EmbeddedBroker.start(directory, 0);
+  private final int port = TestPorts.free();
+  private @Nullable EmbeddedBroker broker;
+
+  /** Until then, nobody listens at its address. */
+  void start() {
+    broker = EmbeddedBroker.start(directory, port);
+  }
 
   void restart() {
-    broker.close();
-    broker = EmbeddedBroker.start(directory, broker.port());
+    close();
+    start();
   }
 
   @Override
   public String bootstrapServers() {
-    return broker.bootstrapServers();
+    return "127.0.0.1:" + port;
   }
 
   @Override
@@ -33,6 +41,8 @@ final class OpenBroker implements KafkaServers, AutoCloseable {
 
   @Override
   public void close() {
-    broker.close();
+    if (broker != null) {
+      broker.close();
+    }
   }
 }

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>After a {@link Setback}, a receipt or an outcome that the older state lacks comes once more.
  * An enqueued request that was lost with its transaction has no effect, but may have been published
  * and delivered before.
+ *
+ * <p>A request from before Kafka was added may lack its events. If it has a receipt, it has an
+ * outcome too.
  */
 final class OrderTally {
 
@@ -31,6 +34,7 @@ final class OrderTally {
 
   private final List<ShopOrder> orders;
   private final Predicate<ShopOrder> acknowledged;
+  private final Predicate<ShopOrder> beforeKafka;
   private final Evidence evidence;
   private final @Nullable Setback setback;
   private final List<String> idViolations = new ArrayList<>();
@@ -42,10 +46,12 @@ final class OrderTally {
   OrderTally(
       List<ShopOrder> orders,
       Predicate<ShopOrder> acknowledged,
+      Predicate<ShopOrder> beforeKafka,
       Evidence evidence,
       @Nullable Setback setback) {
     this.orders = orders;
     this.acknowledged = acknowledged;
+    this.beforeKafka = beforeKafka;
     this.evidence = evidence;
     this.setback = setback;
     receipts = deduplicate(evidence.receipts());
@@ -116,7 +122,7 @@ final class OrderTally {
                 "copies"));
     for (boolean enqueued : List.of(false, true)) {
       List<ShopOrder> some = orders.stream().filter(order -> order.enqueued() == enqueued).toList();
-      OrderTally part = new OrderTally(some, acknowledged, evidence, setback);
+      OrderTally part = new OrderTally(some, acknowledged, beforeKafka, evidence, setback);
       table.append(
           row.formatted(
               enqueued ? "enqueue" : "Kafka",
@@ -156,6 +162,9 @@ final class OrderTally {
       if (!event.type().equals(type)) {
         found.add(order.id() + ": " + event.value());
       }
+    }
+    if (events.isEmpty() && beforeKafka.test(order) && receipts(order).isEmpty()) {
+      return;
     }
     int due = counts(order) ? 1 : 0;
     if (setback == null

@@ -14,17 +14,18 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The one random crash run of the whole pipeline: two servers under load meet each fault at a
  * random moment, and all but the last in a random order. Exact crash points are tested with their
- * parts. The logs stay in {@code target/production}.
+ * parts. A run without Kafka ends by adding it. The logs stay in {@code target/production}.
  */
 @Tag("long")
 @Order(1)
@@ -38,7 +39,18 @@ class RandomFaultsCrashTest {
     RESTART_THE_BROKER
   }
 
-  private static final int ROUNDS = Boolean.getBoolean("chaos") ? 8 : 1;
+  enum Mode {
+    KAFKA,
+    NO_KAFKA,
+    KAFKA_NO_WAKE_UPS,
+    NO_KAFKA_NO_WAKE_UPS
+  }
+
+  private static final boolean CHAOS = Boolean.getBoolean("chaos");
+  private static final int ROUNDS = CHAOS ? 8 : 1;
+
+  private static final String LEFT_BEHIND =
+      "select subject from escapement.problems() where detail like '%Kafka was added%'";
 
   private final long seed = Long.getLong("seed", new Random().nextLong());
   private final Random random = new Random(seed);
@@ -49,8 +61,16 @@ class RandomFaultsCrashTest {
   private Trial trial;
   private RecordLoad records;
 
-  @BeforeEach
-  void install(@TempDir Path data) throws Exception {
+  /** {@code -Dmodes=…} names others. */
+  static Stream<Mode> modes() {
+    String named = System.getProperty("modes");
+    if (named != null) {
+      return Stream.of(named.split(",")).map(Mode::valueOf);
+    }
+    return CHAOS ? Stream.of(Mode.values()) : Stream.of(Mode.KAFKA, Mode.NO_KAFKA);
+  }
+
+  private void install(Mode mode, Path data) throws Exception {
     try {
       ServerPrograms.require();
     } catch (IllegalStateException missing) {
@@ -59,15 +79,32 @@ class RandomFaultsCrashTest {
     }
     Path logs = Files.createDirectories(Path.of("target/production").toAbsolutePath());
     logs = Files.createTempDirectory(logs, "random-");
-    System.out.printf("-Dseed=%d; the logs are in %s%n", seed, logs);
+    System.out.printf("-Dmodes=%s -Dseed=%d; the logs are in %s%n", mode, seed, logs);
     // PostgreSQL may run as another user.
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx--x--x"));
 
     // TLS and SCRAM would take much of the CPU time, and the production tests have them.
     broker = new OpenBroker();
+    boolean withKafka = mode == Mode.KAFKA || mode == Mode.KAFKA_NO_WAKE_UPS;
+    if (withKafka) {
+      broker.start();
+    }
     installation = new Installation("random", broker, null, data, logs);
     installation.useRecordedClasses();
+    installation.useKafka(withKafka);
     installation.setUp();
+    if (mode == Mode.KAFKA_NO_WAKE_UPS || mode == Mode.NO_KAFKA_NO_WAKE_UPS) {
+      installation.dropWakeUps();
+    }
+    trial = new Trial(installation, "random", seed);
+    if (withKafka) {
+      addRecords();
+    }
+    fleet = new Fleet(installation, "--without=views,console");
+    fleet.startServers();
+  }
+
+  private void addRecords() throws Exception {
     records = new RecordLoad(broker.client("shop"), installation.topics(), seed);
     installation
         .database()
@@ -75,9 +112,6 @@ class RandomFaultsCrashTest {
         .psql(
             DATABASE,
             "select escapement.define_kafka_channel('kafka', '{%s}')".formatted(RecordLoad.TARGET));
-    fleet = new Fleet(installation, "--without=views,console");
-    fleet.startServers();
-    trial = new Trial(installation, "random", seed);
     trial.load().add(records::send);
   }
 
@@ -86,8 +120,11 @@ class RandomFaultsCrashTest {
     CloseAll.of(trial, records, fleet, installation, broker);
   }
 
-  @Test
-  void eachRequestHasOneReceiptOneEffectAndOneOutcome() throws Exception {
+  @ParameterizedTest
+  @MethodSource("modes")
+  void eachRequestHasOneReceiptOneEffectAndOneOutcome(Mode mode, @TempDir Path data)
+      throws Exception {
+    install(mode, data);
     for (int round = 0; round < ROUNDS; round++) {
       List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
       faults.remove(Fault.RESTART_THE_BROKER);
@@ -96,14 +133,11 @@ class RandomFaultsCrashTest {
         survive(fault);
       }
     }
-    assertThat(trial.tally().copies()).as("copies of events").isZero();
-    awaitRecords();
-    // The only broker can lose a transaction's marker. The relay then sends copies, marked as such.
-    for (int round = 0; round < ROUNDS; round++) {
-      survive(Fault.RESTART_THE_BROKER);
+    if (installation.usesKafka()) {
+      restartTheBroker();
+    } else {
+      addKafka();
     }
-    finishSomeWork();
-    awaitRecords();
     installation.assertAuditFindsNothing();
     fleet.stop();
     OrderTally tally = trial.tally();
@@ -112,12 +146,53 @@ class RandomFaultsCrashTest {
     assertThatTheCountingFindsADoubleAndALoss();
   }
 
+  private void restartTheBroker() throws Exception {
+    assertThat(trial.tally().copies()).as("copies of events").isZero();
+    awaitRecords();
+    // The only broker can lose a transaction's marker. The relay then sends copies, marked as such.
+    for (int round = 0; round < ROUNDS; round++) {
+      survive(Fault.RESTART_THE_BROKER);
+    }
+    finishSomeWork();
+    awaitRecords();
+  }
+
+  /** One command and a rolling restart, under load. */
+  private void addKafka() throws Exception {
+    PostgresServer primary = installation.database().primary();
+    assertThat(primary.column("select id from escapement.outbox")).isEmpty();
+    assertThat(primary.column("select slot_name from pg_replication_slots where plugin <> ''"))
+        .isEmpty();
+    broker.start();
+    trial.load().start();
+    installation.migrate("--kafka-enabled=true");
+    trial.kafkaWasAdded();
+    // It comes back with its old settings. Meanwhile, events are written that no slot has.
+    fleet.killOne(random);
+    fleet.startServers();
+    assertThat(primary.column("select id from escapement.outbox")).isNotEmpty();
+    assertThat(primary.column(LEFT_BEHIND)).isNotEmpty();
+
+    installation.useKafka(true);
+    installation.sendThroughKafka(trial.load());
+    fleet.restartInTurn();
+    trial.load().awaitRequestsOf(Duration.ofSeconds(1));
+    trial.drain();
+    assertThat(trial.tally().copies()).as("copies of events").isZero();
+    await().untilAsserted(() -> assertThat(primary.column(LEFT_BEHIND)).isEmpty());
+    trial.note("added Kafka");
+  }
+
   /** The load pauses during each long wait. On a busy machine, its backlog would have no bound. */
   private void survive(Fault fault) throws Exception {
     finishSomeWork();
     if (fault == Fault.FAIL_OVER) {
       trial.load().start();
-      installation.database().addStandby(true);
+      if (installation.usesKafka()) {
+        installation.database().addStandby(true);
+      } else {
+        installation.database().addStandbyWithoutSlot(true);
+      }
       trial.drain();
     }
     trial.load().start();
@@ -143,7 +218,11 @@ class RandomFaultsCrashTest {
     awaitARandomMoment();
     switch (fault) {
       case KILL_THE_LEADER -> {
-        fleet.killServerThatLeadsTheRelay();
+        if (installation.usesKafka()) {
+          fleet.killServerThatLeadsTheRelay();
+        } else {
+          fleet.killOne(random);
+        }
         fleet.launchServers();
       }
       case KILL_BOTH_SERVERS -> {
@@ -159,7 +238,12 @@ class RandomFaultsCrashTest {
         // The primary's last commits wait for the standby, and must not be published.
         database.cutReplication();
         database.primary().awaitRow("select 1 from pg_stat_activity where wait_event = 'SyncRep'");
-        awaitARandomMoment();
+        if (installation.usesKafka()) {
+          awaitARandomMoment();
+        } else {
+          // All requests are commits, so no further ones come.
+          Thread.sleep(random.nextInt(750));
+        }
         database.primary().kill();
         database.promote();
       }
@@ -184,6 +268,8 @@ class RandomFaultsCrashTest {
     assertThat(trial.tally().violations())
         .containsExactlyInAnyOrder(
             ids.get(0) + ": 2 effects instead of 1", ids.get(1) + ": 0 effects instead of 1");
-    assertThat(records.violations(records.forged())).hasSize(3);
+    if (records != null) {
+      assertThat(records.violations(records.forged())).hasSize(3);
+    }
   }
 }

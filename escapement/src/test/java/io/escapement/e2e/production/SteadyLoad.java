@@ -53,22 +53,26 @@ final class SteadyLoad implements AutoCloseable {
   private final String url;
   private final Random kafkaChoices;
   private final Random enqueueChoices;
-  private final KafkaProducer<String, CloudEvent> producer;
   private final AtomicInteger numbers = new AtomicInteger();
   private final Queue<ShopOrder> issued = new ConcurrentLinkedQueue<>();
   private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
   private final Queue<Exception> unexpected = new ConcurrentLinkedQueue<>();
   private final List<Runnable> ways = new ArrayList<>(List.of(this::send, this::enqueue));
   private @Nullable ScheduledExecutorService senders;
+  private volatile @Nullable KafkaProducer<String, CloudEvent> producer;
   private volatile @Nullable Connection connection;
 
   /** The tenant is also the beginning of each id. */
-  SteadyLoad(String tenant, long seed, Map<String, Object> kafka, String topic, String url) {
+  SteadyLoad(String tenant, long seed, String topic, String url) {
     this.tenant = tenant;
     this.topic = topic;
     this.url = url;
     kafkaChoices = new Random(seed);
     enqueueChoices = new Random(seed + 1);
+  }
+
+  /** Until then, it enqueues all requests. */
+  void useKafka(Map<String, Object> kafka) {
     producer = new KafkaProducer<>(kafka, new StringSerializer(), new CloudEventSerializer());
   }
 
@@ -104,7 +108,9 @@ final class SteadyLoad implements AutoCloseable {
       senders.shutdown();
       assertThat(senders.awaitTermination(AwaitDefaults.TIMEOUT.toMillis(), MILLISECONDS)).isTrue();
     }
-    producer.flush();
+    if (producer != null) {
+      producer.flush();
+    }
     assertThat(unexpected).isEmpty();
   }
 
@@ -123,7 +129,9 @@ final class SteadyLoad implements AutoCloseable {
     if (senders != null) {
       senders.shutdownNow();
     }
-    producer.close(Duration.ZERO);
+    if (producer != null) {
+      producer.close(Duration.ZERO);
+    }
     disconnect();
   }
 
@@ -153,6 +161,10 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private void send() {
+    if (producer == null) {
+      enqueue();
+      return;
+    }
     ShopOrder order = next(false, kafkaChoices);
     CloudEvent event =
         CloudEventBuilder.v1()
@@ -175,7 +187,7 @@ final class SteadyLoad implements AutoCloseable {
             });
   }
 
-  private void enqueue() {
+  private synchronized void enqueue() {
     ShopOrder order = next(true, enqueueChoices);
     try {
       Connection session = connection;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +24,19 @@ final class Trial implements AutoCloseable {
   private final SteadyLoad load;
   private final long startNanos = System.nanoTime();
   private @Nullable Setback setback;
+  private Predicate<ShopOrder> beforeKafka;
 
   Trial(Installation installation, String name, long seed) {
     this.installation = installation;
     load = installation.load(name, seed);
+    boolean withKafka = installation.usesKafka();
+    beforeKafka = _ -> !withKafka;
+  }
+
+  /** Each request from now on must have its events. */
+  void kafkaWasAdded() {
+    long addedNanos = System.nanoTime();
+    beforeKafka = order -> order.issuedNanos() - addedNanos < 0;
   }
 
   SteadyLoad load() {
@@ -75,7 +85,11 @@ final class Trial implements AutoCloseable {
 
   OrderTally tally() throws Exception {
     return new OrderTally(
-        load.issued(), load::isAcknowledged, installation.witness().look(), setback);
+        load.issued(),
+        load::isAcknowledged,
+        beforeKafka,
+        installation.witness().look(installation.usesKafka()),
+        setback);
   }
 
   static void assertNoViolation(OrderTally tally) {

@@ -81,9 +81,12 @@ final class Witness implements AutoCloseable {
     counts = URI.create(provider + "/stub/counts");
   }
 
-  synchronized Evidence look() throws Exception {
-    read(receiptsTopic, receipts);
-    read(outcomesTopic, outcomes);
+  /** Without Kafka, there are no topics to read. */
+  synchronized Evidence look(boolean withKafka) throws Exception {
+    if (withKafka) {
+      read(receiptsTopic, receipts);
+      read(outcomesTopic, outcomes);
+    }
     Set<String> sales = Set.copyOf(database.primary().column("select id from shop.sale"));
     Map<String, Integer> effects = new HashMap<>();
     for (String id : database.primary().column("select id from shop.effect")) {
