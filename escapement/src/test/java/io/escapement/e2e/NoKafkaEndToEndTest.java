@@ -101,7 +101,7 @@ class NoKafkaEndToEndTest {
         "wal_level=logical");
     postgres.execute("printed", "update escapement.ledger set kafka = true");
     assertRefused(
-        escapement("printed").run("server", "--no-kafka"),
+        escapement("printed").call("server", "--no-kafka"),
         "kafka.enabled (given by --no-kafka) is false, but the ledger uses Kafka");
   }
 
@@ -176,23 +176,14 @@ class NoKafkaEndToEndTest {
       value = {
         "relay | the relay needs Kafka, but kafka.enabled is false",
         "views --kafka-enabled=false | views needs Kafka, but kafka.enabled is false",
-        "dispatch --kafka-enabled=true | is true, but the ledger runs without Kafka"
-      })
-  void aPartOfKafkaIsRefusedInOneLine(String command, String line) throws Exception {
-    assertRefused(escapement(DATABASE).run(command.split(" ")), line);
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
+        "dispatch --kafka-enabled=true | is true, but the ledger runs without Kafka",
         "submit events.jsonl --kafka-enabled=false | submit needs Kafka, but kafka.enabled is false",
         "migrate --tenant-topic=acme | a topic needs Kafka",
         "setup shop --topic=orders | --topic needs Kafka",
         "migrate --no-kafka --kafka-enabled=true | keep one",
         "migrate --kafka-enabled=maybe | write true or false"
       })
-  void aCommandForKafkaIsRefusedInOneLine(String command, String line) throws Exception {
+  void whatNeedsKafkaIsRefusedInOneLine(String command, String line) throws Exception {
     assertRefused(escapement(DATABASE).call(command.split(" ")), line);
   }
 
@@ -211,7 +202,7 @@ class NoKafkaEndToEndTest {
       }
     }
     assertThat(scratch.resolve("data/kafka")).doesNotExist();
-    assertRefused(full.run("up", "--no-kafka", "--sample"), "--sample needs Kafka");
+    assertRefused(full.run("up", "--no-kafka", "--sample", "--data-dir=data"), "--sample needs Kafka");
   }
 
   private static void runTask(String url, int number) throws SQLException {

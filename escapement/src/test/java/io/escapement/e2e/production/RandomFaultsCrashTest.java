@@ -128,6 +128,10 @@ class RandomFaultsCrashTest {
     for (int round = 0; round < ROUNDS; round++) {
       List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
       faults.remove(Fault.RESTART_THE_BROKER);
+      if (!installation.usesKafka() && !CHAOS) {
+        // CI has little time, and adding Kafka kills a server too.
+        faults.remove(Fault.KILL_THE_LEADER);
+      }
       Collections.shuffle(faults, random);
       for (Fault fault : faults) {
         survive(fault);
