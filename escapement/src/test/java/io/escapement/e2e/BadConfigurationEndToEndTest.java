@@ -172,8 +172,10 @@ class BadConfigurationEndToEndTest {
     String empty = "--ledger-url=" + servers.jdbcUrl(servers.name() + "_empty");
     Result result = escapement.call("ingest", empty, "--topics-prefix=x");
     assertThat(result.exit()).isEqualTo(1);
-    // The topics come first; with them, it is the schema.
-    assertOneLine(result).contains("x.requests", "escapement migrate");
+    // The ledger comes first, because it says whether there must be topics.
+    assertOneLine(result).contains("has no ledger", "escapement migrate");
+    assertOneLine(escapement.call("ingest", "--topics-prefix=x"))
+        .contains("x.requests", "escapement migrate");
     Result status = escapement.call("audit", empty);
     assertThat(status.exit()).isEqualTo(1);
     assertOneLine(status).contains("ledger.url", "run 'escapement migrate'");
