@@ -202,7 +202,8 @@ class NoKafkaEndToEndTest {
       }
     }
     assertThat(scratch.resolve("data/kafka")).doesNotExist();
-    assertRefused(full.run("up", "--no-kafka", "--sample", "--data-dir=data"), "--sample needs Kafka");
+    assertRefused(
+        full.run("up", "--no-kafka", "--sample", "--data-dir=data"), "--sample needs Kafka");
   }
 
   private static void runTask(String url, int number) throws SQLException {
