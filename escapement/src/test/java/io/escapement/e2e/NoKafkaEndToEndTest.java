@@ -10,6 +10,7 @@ import io.escapement.config.Config;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.TestPorts;
+import io.escapement.ledger.Migrator;
 import io.escapement.ledger.wake.ProcessWakeUps;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,6 +104,38 @@ class NoKafkaEndToEndTest {
     assertRefused(
         escapement("printed").call("server", "--no-kafka"),
         "kafka.enabled (given by --no-kafka) is false, but the ledger uses Kafka");
+  }
+
+  /** On other servers, which have what Kafka needs. */
+  @Test
+  void setupAddsKafkaAndTheRightToReplicateUnlessNoBrokerAnswers() throws Exception {
+    try (TestServers servers = TestServers.start()) {
+      String login = servers.name() + "_shop";
+      String database = servers.name() + "_later";
+      servers.execute("create database " + database);
+      Distribution escapement =
+          servers
+              .slim(scratch)
+              .with("ESCAPEMENT_LEDGER_URL", servers.jdbcUrl(database))
+              .with("APPLICATION_PASSWORD", "secret");
+      assertThat(escapement.call("setup", login, "--with-server", "--no-kafka").exit()).isZero();
+      String away = "--kafka-bootstrap-servers=127.0.0.1:" + TestPorts.free();
+      assertRefused(
+          escapement.call("migrate", "--kafka-enabled=true", away, "--kafka-timeout=1s"),
+          "no Kafka broker answered");
+      assertThat(Migrator.settings(servers.ledger(database)).kafka()).isFalse();
+
+      Result added = escapement.call("setup", login, "--with-server", "--kafka-enabled=true");
+      assertThat(added.err()).contains("Kafka: added");
+      assertThat(added.out()).contains("topics.prefix").doesNotContain("kafka.enabled");
+      Result doctor =
+          escapement
+              .with("ESCAPEMENT_LEDGER_USER", login)
+              .with("ESCAPEMENT_LEDGER_PASSWORD", "secret")
+              .call("doctor", "--part=relay");
+      assertThat(doctor.exit()).as(doctor.toString()).isZero();
+      assertThat(doctor.out()).contains("parts checked: relay");
+    }
   }
 
   @Test
