@@ -3,6 +3,8 @@ package io.escapement.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.escapement.embedded.EmbeddedDatabase;
+import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,15 +81,19 @@ class KafkaModePostgresTest {
     assertThat(db.reader().settings().kafka()).isTrue();
   }
 
+  /** On a server of its own, because a new slot waits for the transactions of all databases. */
   @Test
-  void kafkaStaysOnWhileTheRelayHasASlot() {
-    db.execute("select pg_create_logical_replication_slot('" + SLOT + "', 'pgoutput')");
-    try {
-      assertThatThrownBy(() -> setKafka(false)).hasMessageContaining("pg_drop_replication_slot");
-    } finally {
-      db.execute("select pg_drop_replication_slot('" + SLOT + "')");
+  void kafkaStaysOnWhileTheRelayHasASlot() throws IOException {
+    try (EmbeddedDatabase server = MigratedServer.start()) {
+      LedgerConfig ledger = MigratedServer.config(server);
+      server.execute(
+          MigratedServer.DATABASE,
+          "select pg_create_logical_replication_slot('" + SLOT + "', 'pgoutput')");
+      assertThatThrownBy(() -> Migrator.setKafka(ledger, false, SLOT))
+          .hasMessageContaining("pg_drop_replication_slot");
+      server.execute(MigratedServer.DATABASE, "select pg_drop_replication_slot('" + SLOT + "')");
+      assertThat(Migrator.setKafka(ledger, false, SLOT)).isTrue();
     }
-    assertThat(setKafka(false)).isTrue();
   }
 
   /** Only the ingest of an earlier release would store a position. */
