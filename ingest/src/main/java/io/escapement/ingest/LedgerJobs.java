@@ -71,7 +71,7 @@ final class LedgerJobs implements AutoCloseable {
         });
     ledger.afterRecords(this::noteActivity);
     unsubscribe = ledger.wakeUps().map(process -> process.subscribe((line, own) -> receive(line)));
-    reporter = ProcessReporter.start(loops, ledger, "ingest", report);
+    reporter = ProcessReporter.startOn(THREAD, loops, ledger, "ingest", report);
   }
 
   private boolean receive(String line) {

@@ -1,5 +1,6 @@
 package io.escapement.ledger;
 
+import java.time.Duration;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.escapement.ledger.metrics.Meters;
@@ -13,6 +14,9 @@ import org.postgresql.ds.PGSimpleDataSource;
  * run in another session: {@link Sql} takes the role and sets the timeouts in every transaction.
  */
 final class LedgerPool extends HikariDataSource {
+
+  /** Then a connection that only a burst has needed is closed. */
+  private static final Duration IDLE_LIMIT = Duration.ofSeconds(30);
 
   private final LedgerConfig config;
   private final Role role;
@@ -32,6 +36,7 @@ final class LedgerPool extends HikariDataSource {
     pool.setDataSource(new Opener(config, role));
     pool.setMaximumPoolSize(config.poolSize());
     pool.setMinimumIdle(1);
+    pool.setIdleTimeout(IDLE_LIMIT.toMillis());
     pool.setConnectionTimeout(config.connectTimeout().toMillis());
     // Fail the start if the first connection fails. HikariCP reads the isolation level from it, and
     // never recovers if that read fails. Setting a level instead would change a pooler's sessions.

@@ -1,5 +1,7 @@
 package io.escapement.assembly;
 
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.kafka.KafkaMode;
@@ -121,10 +123,12 @@ public final class HostedParts implements Runnable {
   }
 
   private static boolean await(CompletableFuture<?> end, long millis) {
-    // Unlike a dependent stage, anyOf leaks no callback on the future that stays incomplete.
-    CompletableFuture.anyOf(
-            end, new CompletableFuture<>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS))
-        .join();
+    try {
+      end.get(millis, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException | ExecutionException | InterruptedException e) {
+      // Only the future ends the parts.
+      LOG.trace("the wait has ended", e);
+    }
     return end.isDone();
   }
 }

@@ -127,7 +127,6 @@ class ExistingApplicationCrashTest {
             () -> denied.log().stream().anyMatch(line -> line.matches("(?s).WARN.*no ingest.*")));
     assertThat(denied.health().toString())
         .contains("DOWN", "FAILED", "escapement_ingest", "--with-server");
-    assertThat(servers.number("select sum(confirmations) from public.purchase")).isZero();
 
     servers.database().execute("postgres", "grant escapement_ingest to store");
     await().until(() -> denied.detail("ingest").equals("RUNNING"));

@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class ProcessReporter implements Loop.Body {
 
   private static final Logger LOG = LoggerFactory.getLogger(ProcessReporter.class);
+  private static final String NAME = "escapement-reporter";
   private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final Duration CHECK = Duration.ofMillis(500);
@@ -54,7 +55,13 @@ public final class ProcessReporter implements Loop.Body {
    */
   public static Loop start(
       Loops loops, Ledger ledger, String part, Supplier<ProcessReport> report) {
-    return loops.start("escapement-reporter", new ProcessReporter(ledger, part, report));
+    return startOn(NAME, loops, ledger, part, report);
+  }
+
+  /** The same on a thread that it shares with loops whose turns are short. */
+  public static Loop startOn(
+      String thread, Loops loops, Ledger ledger, String part, Supplier<ProcessReport> report) {
+    return loops.startOn(thread, Duration.ZERO, NAME, new ProcessReporter(ledger, part, report));
   }
 
   @Override

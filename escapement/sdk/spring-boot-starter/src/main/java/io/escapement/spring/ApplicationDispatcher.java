@@ -79,7 +79,8 @@ public final class ApplicationDispatcher implements SmartLifecycle {
       failed(e);
       retries = Thread.ofPlatform().daemon().name("escapement-start").start(() -> retry(fitted));
     }
-    if (hasOwnWork(first)) {
+    // The embedded server has such a thread too.
+    if (hasOwnWork(first) && !tasks.hostsServer()) {
       keepAlive =
           Thread.ofPlatform().daemon(false).name("escapement-keep-alive").start(this::sleep);
     }

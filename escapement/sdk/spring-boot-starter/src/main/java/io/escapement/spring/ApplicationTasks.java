@@ -102,8 +102,11 @@ final class ApplicationTasks implements SmartLifecycle {
 
   /** Whether the dispatcher is to serve the Kafka channels that the login may claim. */
   boolean publishes() {
-    return publishes
-        || context.getEnvironment().getProperty(ApplicationServer.ENABLED, Boolean.class, false);
+    return publishes || hostsServer();
+  }
+
+  boolean hostsServer() {
+    return context.getEnvironment().getProperty(ApplicationServer.ENABLED, Boolean.class, false);
   }
 
   Schedules newSchedules() {
