@@ -16,7 +16,7 @@
   <artifactId>escapement-bench-jpa</artifactId>
   <version>0.5.0-SNAPSHOT</version>
   <name>Escapement: JPA benchmark</name>
-  <description>The application that bench dispatch runs with --jpa. Not part of the distribution.</description>
+  <description>The application that bench dispatch and bench latency run with --jpa. Not part of the distribution.</description>
 
   <properties>
     <java.version>25</java.version>
@@ -30,6 +30,11 @@
     <dependency>
       <groupId>io.escapement</groupId>
       <artifactId>escapement-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.escapement</groupId>
+      <artifactId>escapement-server</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

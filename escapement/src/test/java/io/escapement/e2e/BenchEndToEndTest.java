@@ -113,7 +113,7 @@ class BenchEndToEndTest {
     assertThat(figures("pipeline", "pipeline", "--idle=2s"))
         .contains("server idle_statements_per_s", "server idle_core_percent");
     assertThat(figures("pipeline", "pipeline", "--scheduled", "--sides=server,alternative"))
-        .contains("server scheduled_p50", "alternative scheduled_p99");
+        .containsExactly("server scheduled_p50", "server scheduled_p99");
     assertThat(figures("pipeline", "pipeline", "--soak=6s", "--sides=separate"))
         .contains(
             "separate, last to third row_p99_ms",
@@ -157,6 +157,7 @@ class BenchEndToEndTest {
   void otherSoftwareThatEndsEarlyIsNamed() throws Exception {
     Path node = scratch.resolve("node_modules/.bin/node");
     Files.createDirectories(node.getParent());
+    Files.createDirectory(scratch.resolve("node_modules/pg-boss"));
     Files.writeString(node, "#!/bin/sh\ncat > /dev/null\n");
     assertThat(node.toFile().setExecutable(true)).isTrue();
     assertThat(

@@ -23,6 +23,8 @@ import picocli.CommandLine.Spec;
       RelayBench.class,
       DispatchBench.class,
       PipelineBench.class,
+      LatencyBench.class,
+      CommitsBench.class,
       PressureBench.class,
       SchedulesBench.class,
       LimitsBench.class,

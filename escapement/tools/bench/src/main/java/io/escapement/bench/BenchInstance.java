@@ -8,6 +8,7 @@ import io.escapement.bench.sql.BenchSql;
 import io.escapement.bench.sql.ClaimLateness;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
+import io.escapement.ledger.ApplicationSetup;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.operations.OperatorLedger;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -27,6 +29,7 @@ final class BenchInstance implements AutoCloseable {
 
   static final List<String> PARTS = List.of("relay", "dispatch", "ingest");
 
+  private static final String APPLICATION = "bench";
   private static final String REASON = "benchmark";
   private static final long MAX_TASKS = 1_000_000_000;
   private static final long MAX_BYTES = 1L << 50;
@@ -122,6 +125,18 @@ final class BenchInstance implements AutoCloseable {
             "select escapement.set_tenant(?, ?, ?, 1, ?)", tenant(t), MAX_TASKS, MAX_BYTES, REASON);
       }
     }
+  }
+
+  /** Does what {@code escapement setup bench} does, and returns the login. */
+  LedgerConfig setUpApplication(boolean withServer) {
+    LedgerConfig login =
+        LedgerConfig.of(
+            database.config().url(), database.applicationLogin(), UUID.randomUUID().toString());
+    new ApplicationSetup(APPLICATION, login.user(), withServer)
+        .run(config.directLedger(), config.text(Key.RELAY_SLOT), login.password());
+    database.allowSchemas();
+    topics.create(names().dispatch(APPLICATION));
+    return login;
   }
 
   /** Calls a function as an operator. */

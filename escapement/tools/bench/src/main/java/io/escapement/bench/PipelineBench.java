@@ -105,7 +105,7 @@ final class PipelineBench extends BenchCommand {
       names = "--scheduled",
       description =
           "Measure only the time from a commit that schedules a job in the database to the job's"
-              + " row, at --low-rate. The alternative is db-scheduler in the scheduling process.")
+              + " row, at --low-rate. It leaves out the side alternative; bench latency compares with other software.")
   private boolean scheduled;
 
   private final Figures figures = new Figures("pipeline");
@@ -192,7 +192,10 @@ final class PipelineBench extends BenchCommand {
       if (idle != null) {
         inTurns(run, sides(), side -> idleTurn(run, side, processes), this::compare);
       } else if (scheduled) {
-        inTurns(run, sides(), side -> scheduledTurn(run, side, processes), this::compare);
+        List<PipelineSide> own =
+            sides().stream().filter(side -> side != PipelineSide.ALTERNATIVE).toList();
+        run.print("measuring only Escapement; bench latency compares it with other software");
+        inTurns(run, own, side -> scheduledTurn(run, side, processes), this::compare);
       } else if (soak == null) {
         inTurns(run, sides(), side -> turn(run, side, processes), this::compare);
       } else {
@@ -244,9 +247,6 @@ final class PipelineBench extends BenchCommand {
     Duration time = nextWarmUpTime(side);
     try (BenchInstance instance = all.instance(side);
         PipelineLoad load = new PipelineLoad(run, instance, tenants.value(), payload.value())) {
-      if (side == PipelineSide.ALTERNATIVE) {
-        return turn.measureDbScheduler(instance, load, peerThreads.value(), payload.value(), time);
-      }
       all.start(side, instance);
       return turn.measure(side, load, tenants.value(), payload.value(), time);
     }

@@ -1,6 +1,5 @@
 package io.escapement.bench;
 
-import io.escapement.bench.sql.DbScheduler;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.IntConsumer;
@@ -13,10 +12,7 @@ record ScheduledCase(BenchRun run, Figures figures, int perSecond, Duration time
   Map<String, Double> measure(
       PipelineSide side, PipelineLoad load, int tenants, int valueBytes, Duration warmUp) {
     String data = "x".repeat(valueBytes);
-    return measure(
-        side,
-        load,
-        warmUp,
+    IntConsumer schedule =
         job ->
             load.tables()
                 .schedule(
@@ -24,20 +20,7 @@ record ScheduledCase(BenchRun run, Figures figures, int perSecond, Duration time
                     job,
                     PipelineHandler.KIND,
                     data,
-                    BenchInstance.tenant(job % tenants)));
-  }
-
-  /** In this process, where db-scheduler starts a job without waiting for its next poll. */
-  Map<String, Double> measureDbScheduler(
-      BenchInstance instance, PipelineLoad load, int threads, int valueBytes, Duration warmUp) {
-    try (DbScheduler.InProcess scheduler =
-        new DbScheduler.InProcess(instance.config().ledger(), threads, valueBytes)) {
-      return measure(PipelineSide.ALTERNATIVE, load, warmUp, scheduler::schedule);
-    }
-  }
-
-  private Map<String, Double> measure(
-      PipelineSide side, PipelineLoad load, Duration warmUp, IntConsumer schedule) {
+                    BenchInstance.tenant(job % tenants));
     load.schedule(perSecond, jobsIn(warmUp), schedule);
     Histogram nanos = load.schedule(perSecond, jobsIn(time), schedule);
     double p50 = Latencies.millis(nanos, 50);

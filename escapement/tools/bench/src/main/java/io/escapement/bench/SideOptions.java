@@ -18,7 +18,7 @@ final class SideOptions {
       paramLabel = "DIRECTORY",
       description =
           "Also measure a loop on minimal tables and db-scheduler (throughput). With a directory"
-              + " also pg-boss (throughput, application), after: npm install --prefix DIRECTORY pg-boss@12 node@24")
+              + " also pg-boss (throughput, application), after: npm install --prefix DIRECTORY pg-boss@12")
   private @Nullable Path peers;
 
   @Option(

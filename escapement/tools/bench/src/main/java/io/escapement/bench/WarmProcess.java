@@ -59,10 +59,17 @@ final class WarmProcess implements AutoCloseable {
   }
 
   private long ask(String question) {
+    send(question);
+    return Long.parseLong(awaitLine(question).substring(question.length()));
+  }
+
+  void send(String line) {
     child.requireAlive();
-    child.process().send(question);
-    String answer = child.process().awaitLine(line -> line.startsWith(question));
-    return Long.parseLong(answer.substring(question.length()));
+    child.process().send(line);
+  }
+
+  String awaitLine(String prefix) {
+    return child.process().awaitLine(line -> line.startsWith(prefix));
   }
 
   @Override

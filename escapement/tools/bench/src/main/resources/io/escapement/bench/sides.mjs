@@ -1,9 +1,8 @@
 // The sides in Node.js: "URL load JOBS BYTES" creates the due jobs of pg-boss, and
 // "URL SIDE BATCH CONCURRENCY" runs a side.
 import pg from "pg";
-import { PgBoss } from "pg-boss";
 
-const [url, command, ...rest] = process.argv.slice(2);
+const [url, command, ...rest] = process.argv.slice(1);
 const numbers = rest.map(Number);
 const INSERT = "insert into public.effect (job) values ($1)";
 
@@ -58,6 +57,7 @@ if (command === "node") {
   const logger = { info() {}, warn: (line) => line.includes("differs") || console.error(line) };
   await new Worker(tasks, url, { concurrency: numbers[1], logger }).run();
 } else {
+  const { PgBoss } = await import("pg-boss");
   const boss = new PgBoss({ connectionString: url, schedule: false, supervise: false });
   boss.on("error", console.error);
   await boss.start();

@@ -115,6 +115,21 @@ public final class BenchDatabase implements AutoCloseable {
         sql, LedgerConfig.of(config.url(), name, UUID.randomUUID().toString()), valueBytes);
   }
 
+  /** The name of a login that is dropped with this database. */
+  public String applicationLogin() {
+    return name + "_app";
+  }
+
+  /** Lets {@link #applicationLogin} create schemas. */
+  public void allowSchemas() {
+    sql.update("allow_schemas");
+  }
+
+  /** The sessions of a login, except those of the Spring application's own pool. */
+  public long connectionsOutsideOfPool(String login) {
+    return sql.number("connections", login);
+  }
+
   /** The rows that jobs have inserted, whether or not they are committed. */
   public long effectsBegun() {
     return sql.number("effects_begun");

@@ -13,7 +13,6 @@ import io.escapement.ledger.LedgerException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
@@ -21,33 +20,6 @@ import org.slf4j.LoggerFactory;
 
 /** Runs jobs with db-scheduler. Each job adds a row to public.effect. */
 public final class DbScheduler {
-
-  /** A scheduler that starts the jobs of its own process at once. */
-  public static final class InProcess implements AutoCloseable {
-    private final HikariDataSource pool;
-    private final OneTimeTask<byte[]> job;
-    private final Scheduler scheduler;
-    private final byte[] data;
-
-    public InProcess(LedgerConfig login, int threads, int valueBytes) {
-      this.pool = pool(login, threads + 2);
-      this.job = job(pool, id -> {});
-      this.scheduler = tuned(pool, job, threads).enableImmediateExecution().build();
-      this.data = new byte[valueBytes];
-      scheduler.start();
-    }
-
-    public void schedule(int number) {
-      scheduler.scheduleIfNotExists(job.instance(Integer.toString(number), data), Instant.now());
-    }
-
-    @Override
-    public void close() {
-      try (pool) {
-        scheduler.stop();
-      }
-    }
-  }
 
   private DbScheduler() {}
 

@@ -1,0 +1,1 @@
+select count(*) from (select from escapement.enqueued limit 1) one

@@ -1,0 +1,1 @@
+select pg_temp.send_wake_ups(?)
