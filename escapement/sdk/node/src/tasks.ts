@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
-import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Handler } from "./task.js";
+import { Waiter } from "./waiter.js";
 
 /** A client of `pg`, whose transaction the call joins, or a pool. */
 export interface Queryable {
@@ -190,30 +190,39 @@ export class Kind<Data, Result> {
   /** The task's result, when it is done. Throws a TaskFailedError or a WaitTimeoutError. */
   async wait(db: Queryable, id: Id, timeoutMs: number, signal?: AbortSignal): Promise<Result> {
     const deadline = performance.now() + timeoutMs;
-    let status = await this.status(db, id, "0").catch((refusal: Error & { code?: string }) => {
-      if (refusal.code !== "25000") throw refusal;
-      // Waiting can't succeed in a transaction. Outside of one, the next call works.
-      return this.find(db, id).catch(() => Promise.reject(refusal));
-    });
-    for (let pause = 10; ; pause = Math.min(2 * pause, 250)) {
-      if (status?.state === "DONE") {
-        return status.result as Result;
-      } else if (status && ["CANCELLED", "FAILED", "QUARANTINED"].includes(status.state)) {
-        throw new TaskFailedError(`${this.name}/${id}`, status);
+    const [source, eventId] = this.key(id);
+    const waiter = new Waiter(db, source, eventId);
+    const poll = (wait: string | null) => this.status(db, id, wait, waiter.listens);
+    try {
+      let status = await poll("0").catch((refusal: Error & { code?: string }) => {
+        if (refusal.code !== "25000") throw refusal;
+        // Waiting can't succeed in a transaction. Outside of one, the next call works.
+        return poll(null).catch(() => Promise.reject(refusal));
+      });
+      while (status?.state !== "DONE") {
+        if (status && ["CANCELLED", "FAILED", "QUARANTINED"].includes(status.state)) {
+          throw new TaskFailedError(eventId, status);
+        }
+        const left = deadline - performance.now();
+        if (!(left > 0)) {
+          throw new WaitTimeoutError(
+            `the task ${eventId} is still ${status?.state ?? "not known"}`,
+          );
+        }
+        await waiter.pause(left, signal);
+        status = await poll(null);
       }
-      const left = deadline - performance.now();
-      if (!(left > 0)) {
-        const state = status?.state ?? "not known";
-        throw new WaitTimeoutError(`the task ${this.name}/${id} is still ${state}`);
-      }
-      await sleep(Math.min(pause, left), undefined, { signal });
-      status = await this.find(db, id);
+      return status.result as Result;
+    } finally {
+      waiter.close();
     }
   }
 
-  private async status(db: Queryable, id: Id, wait: string | null) {
+  /** If it `listens`, the ledger sends notifications of ended tasks for a while. */
+  private async status(db: Queryable, id: Id, wait: string | null, listens = false) {
+    const call = listens ? "internal_poll_result" : "task_result";
     const { rows } = await db.query(
-      "select state, result, failure from escapement.task_result($1, $2, $3, $4)",
+      `select state, result, failure from escapement.${call}($1, $2, $3, $4)`,
       [...this.key(id), wait],
     );
     const row = rows[0] as Status<Buffer | null> | undefined;
@@ -221,7 +230,7 @@ export class Kind<Data, Result> {
     return row && { ...row, result };
   }
 
-  private key(id: Id): string[] {
+  private key(id: Id): [string, string, string] {
     return [this.source, `${this.name}/${text(id)}`, this.name];
   }
 }

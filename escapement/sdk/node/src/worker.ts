@@ -2,8 +2,10 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import pg from "pg";
 import { Attempt, type Fetched, literal, RELEASE } from "./attempt.js";
+import { Listener } from "./listener.js";
 import type { Handler } from "./task.js";
 import { interval, requireKnown, type Tasks } from "./tasks.js";
+import { type Admission, WakeUps, WORKER_CHANNELS } from "./wakeups.js";
 
 export interface Logger {
   info(message: string): void;
@@ -17,6 +19,8 @@ export interface WorkerOptions {
   pollIntervalMs?: number;
   /** How long running handlers may take after the worker is asked to stop. 20,000 by default. */
   graceMs?: number;
+  /** The address of PostgreSQL itself, for wake-ups, if the worker connects to a pooler. */
+  directUrl?: string;
   logger?: Logger;
 }
 
@@ -31,13 +35,15 @@ const MIN_POLL_MS = 10;
 /** Runs the handlers of an application's kinds, renews their leases, and records their failures. */
 export class Worker {
   private readonly name = `${process.pid}@${hostname()}/${randomBytes(4).toString("hex")}`;
-  private readonly options: Required<WorkerOptions>;
+  private readonly options: Required<Omit<WorkerOptions, "directUrl">>;
+  private readonly direct: pg.ClientConfig;
   private readonly ledger: pg.Pool;
   private readonly pool: pg.Pool;
   private readonly handlers = new Map<string, Handler<never, unknown>>();
   private queues: [string, string[]][] = [];
   private readonly held = new Set<Attempt>();
   private readonly running = new Set<Attempt>();
+  private readonly wakeUps = new WakeUps();
   private ready: Attempt[] = [];
   private stopAt = Infinity;
   private fetchAt = 0;
@@ -58,16 +64,19 @@ export class Worker {
   ) {
     const { concurrency = 8, pollIntervalMs = 250, graceMs = 20_000, logger = console } = options;
     this.options = { concurrency, pollIntervalMs, graceMs, logger };
-    requireKnown(options, Object.keys(this.options));
+    requireKnown(options, [...Object.keys(this.options), "directUrl"]);
     if (!(Number.isInteger(concurrency) && concurrency > 0 && pollIntervalMs > 0 && graceMs >= 0)) {
       throw new RangeError("concurrency and pollIntervalMs must be above 0, and graceMs 0 or more");
     }
     const config = typeof database === "string" ? { connectionString: database } : database;
-    if (config.connectionString?.startsWith("jdbc:")) {
+    const { directUrl } = options;
+    if ([config.connectionString, directUrl].some((url) => url?.startsWith("jdbc:"))) {
       throw new RangeError("remove jdbc: from the address: postgresql://USER@HOST:PORT/DATABASE");
     }
     this.ledger = newPool({ query_timeout: 30_000, ...config, max: 1 });
-    this.pool = newPool({ ...config, max: concurrency });
+    // It keeps one connection, or the first task after a pause would wait for a new session.
+    this.pool = newPool({ min: 1, ...config, max: concurrency });
+    this.direct = directUrl ? { ...config, connectionString: directUrl } : config;
   }
 
   /** Works until the signal is aborted; without one, until SIGTERM or SIGINT. */
@@ -86,10 +95,13 @@ export class Worker {
       stop();
     }
     signal?.addEventListener("abort", stop);
+    let listener;
     try {
       await this.declare();
+      listener = this.listen();
       await this.work();
     } finally {
+      listener?.stop();
       unlisten();
       signal?.removeEventListener("abort", stop);
       await Promise.all([this.ledger.end(), this.pool.end()]);
@@ -117,15 +129,40 @@ export class Worker {
     this.info(`worker ${this.name} runs ${names}`);
   }
 
+  private listen(): Listener {
+    const serves = (name?: string) => this.queues.some(([queue]) => queue === name);
+    return new Listener(this.direct, WORKER_CHANNELS, {
+      notified: (channel, [first = "", ...others]) => {
+        if (channel === "escapement_tasks") {
+          if (serves(first)) this.wakeUps.scheduled(others);
+        } else if (this.held.size < this.options.concurrency) {
+          // A busy worker leaves requests to ingest, which admits them in larger batches.
+          const queue = others.find(serves);
+          if (queue) this.wakeUps.enqueued(first, queue);
+        }
+        this.endSleep?.();
+      },
+      connected: () => {
+        this.pause = this.options.pollIntervalMs;
+        this.wakeUps.due();
+        this.endSleep?.();
+      },
+      failed: (error) => this.warn(`polls until it can listen for wake-ups: ${String(error)}`),
+      pooled: () =>
+        this.info("polls behind a pooler; for wake-ups, set directUrl to PostgreSQL's own address"),
+    });
+  }
+
   private async work(): Promise<void> {
     const goesOn = () =>
       this.stopAt === Infinity || (this.held.size > 0 && performance.now() < this.stopAt);
     while (goesOn()) {
       const wakeAt = await this.turn().catch((error) => {
         this.logTrouble(error);
+        this.wakeUps.postpone(performance.now() + RETRY_MS);
         return performance.now() + RETRY_MS;
       });
-      if (goesOn()) await this.sleep(Math.min(wakeAt, this.stopAt) - performance.now());
+      if (goesOn()) await this.sleepUntil(Math.min(wakeAt, this.stopAt));
     }
 
     this.ready = [];
@@ -136,7 +173,7 @@ export class Worker {
     }
     try {
       for (const attempt of late) await this.report(attempt);
-      await this.fetch(0, true);
+      await this.fetch(0, { stop: true });
     } catch (error) {
       this.warn(`stopped without the ledger; the leases will expire: ${String(error)}`);
     }
@@ -168,13 +205,19 @@ export class Worker {
     }
     const room = this.options.concurrency + this.prefetch - this.held.size;
     const wanted = this.wantsTasks() ? Math.min(1000, room) : 0;
-    if ((wanted > 0 && now >= this.fetchAt) || now >= this.fetchedAt + REPORT_MS) {
-      const found = await this.fetch(wanted);
+    if (wanted > 0 && now >= Math.min(this.fetchAt, this.wakeUps.fetchAt)) {
+      const { woken, admission } = this.wakeUps.take();
+      const found = await this.fetch(wanted, { admission });
+      if (woken && found === 0) this.wakeUps.foundNothing();
       // Slow fetches must be larger, or the handlers would mostly wait for them.
       const took = performance.now() - this.fetchedAt;
       this.aheadMs = Math.min(Math.max(PREFETCH_MS, 4 * took), MAX_WAIT_MS / 2);
-      this.pause = Math.min(found > 0 ? MIN_POLL_MS : 2 * this.pause, this.options.pollIntervalMs);
-      this.fetchAt = wanted > 0 && found === wanted ? now : performance.now() + this.pause;
+      // Where tasks come without a wake-up, as under a rate limit, more are likely to follow.
+      const pause = found > 0 && !woken ? MIN_POLL_MS : 2 * this.pause;
+      this.pause = Math.min(pause, this.options.pollIntervalMs);
+      this.fetchAt = found === wanted ? now : performance.now() + this.pause;
+    } else if (now >= this.fetchedAt + REPORT_MS) {
+      await this.fetch(0);
     }
     let wakeAt = Math.min(now + RETRY_MS, this.wantsTasks() ? this.fetchAt : Infinity);
     for (const attempt of this.held) {
@@ -189,13 +232,21 @@ export class Worker {
     );
   }
 
-  private async fetch(limit: number, stop = false): Promise<number> {
+  private async fetch(
+    limit: number,
+    { stop = false, admission }: { stop?: boolean; admission?: Admission } = {},
+  ): Promise<number> {
     let found = 0;
     this.queues.push(...this.queues.splice(0, 1)); // they take turns to be first
-    for (const [queue, kinds] of this.queues) {
+    const rank = ([queue]: [string, string[]]) => (queue === admission?.queue ? 0 : 1);
+    for (const [queue, kinds] of this.queues.toSorted((one, other) => rank(one) - rank(other))) {
       this.fetchedAt = performance.now();
+      const admit =
+        queue === admission?.queue
+          ? `select escapement.internal_admit_requests(${admission.xact});`
+          : "";
       const rows = await this.call<Fetched>(
-        `select * from escapement.worker_fetch(${literal(this.name)}, ${literal(queue)},` +
+        `${admit} select * from escapement.worker_fetch(${literal(this.name)}, ${literal(queue)},` +
           ` ${limit - found}, array[${kinds.map(literal).join()}], ${stop})`,
       );
       for (const row of rows) {
@@ -273,9 +324,11 @@ export class Worker {
     const { error, snoozeMs, permanent } = attempt.failure ?? {};
     attempt.reportAt = performance.now() + RETRY_MS;
     try {
+      // With a shorter lock_timeout than a second, the commit would send no wake-ups.
       await this.call(
         `set local lock_timeout = '50ms'; select escapement.worker_fail(${literal(attempt.row.token)},` +
-          ` ${literal(error)}, ${literal(interval(snoozeMs))}, ${!permanent})`,
+          ` ${literal(error)}, ${literal(interval(snoozeMs))}, ${!permanent});` +
+          " set local lock_timeout = '1s'",
       );
       this.held.delete(attempt);
     } catch (thrown) {
@@ -290,8 +343,11 @@ export class Worker {
     return (all as unknown as { rows: Row[] }[]).at(-1)?.rows ?? [];
   }
 
-  private async sleep(ms: number): Promise<void> {
-    if (!this.woken && ms > 0) {
+  private async sleepUntil(wakeAt: number): Promise<void> {
+    while (!this.woken) {
+      const until = Math.min(wakeAt, this.wantsTasks() ? this.wakeUps.fetchAt : Infinity);
+      const ms = until - performance.now();
+      if (ms <= 0) break;
       let timer;
       await new Promise<void>((resolve) => {
         this.endSleep = resolve;
@@ -329,6 +385,7 @@ function newPool(config: pg.PoolConfig): pg.Pool {
     fallback_application_name: "escapement-worker",
     connectionTimeoutMillis: 10_000,
     keepAlive: true,
+    keepAliveInitialDelayMillis: 10_000,
     ...config,
   });
   // Without listeners, a lost connection would end the process. Its next query fails instead.

@@ -7,6 +7,17 @@ import pg from "pg";
 
 const url = process.argv[2];
 const settings = JSON.parse(process.argv[3]);
+const internal = (file) => import(new URL(file, import.meta.resolve("escapement")));
+if (settings.heartbeat) {
+  const ms = settings.heartbeat * 1000;
+  Object.assign((await internal("listener.js")).LISTENER, { heartbeatMs: ms, timeoutMs: 4 * ms });
+  (await internal("waiter.js")).WAITER.idleMs = ms;
+}
+if (settings.poll) {
+  const ms = settings.poll * 1000;
+  Object.assign((await internal("waiter.js")).WAITER, { firstPauseMs: ms, longestPauseMs: ms });
+}
+
 const tasks = new Tasks("Shop App");
 const job = tasks.kind("job", {
   leaseMs: settings.lease * 1000,
@@ -85,6 +96,17 @@ async function answer(client, command, id, argument, { delay, ...options } = {})
     }
     case "wait":
       return job.wait(client, id, argument * 1000);
+    case "wait for each": {
+      const pool = new pg.Pool({ connectionString: url, max: 1 });
+      const ended = (one) => job.wait(pool, one, 3_600_000).catch(() => console.log(one));
+      await Promise.all(id.map(ended));
+      return pool.end();
+    }
+    case "channels":
+      return (await client.query("select pg_listening_channels()")).rowCount;
+    case "hold":
+      while (!existsSync("gate")) await sleep(10);
+      return;
     case "declare":
       return (await job.declare(client)).queues;
   }
@@ -100,7 +122,8 @@ if (settings.calls) {
   await client.end();
 } else {
   const logger = { info: console.error, warn: console.error };
-  const { concurrency, grace } = settings;
-  worker = new Worker(tasks, url, { concurrency, graceMs: grace * 1000, logger });
+  const { concurrency, grace, poll = 0.25, direct: directUrl } = settings;
+  const times = { graceMs: grace * 1000, pollIntervalMs: poll * 1000 };
+  worker = new Worker(tasks, url, { concurrency, ...times, directUrl, logger });
   await worker.run();
 }

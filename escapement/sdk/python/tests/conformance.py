@@ -3,17 +3,25 @@
 import json
 import logging
 import os
+import signal
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from pathlib import Path
 
 import psycopg
 from psycopg.rows import dict_row
 
-from escapement import PermanentError, Snooze, Tasks, Worker
+from escapement import PermanentError, Snooze, TaskFailedError, Tasks, Worker, _listener, _waiter
 
 url, settings = sys.argv[1], json.loads(sys.argv[2])
+if heartbeat := settings.get("heartbeat"):
+    _listener.HEARTBEAT_SECONDS = _waiter.IDLE_SECONDS = heartbeat
+    _listener.TIMEOUT_SECONDS = 4 * heartbeat
+if poll := settings.get("poll"):
+    _waiter.FIRST_PAUSE_SECONDS = _waiter.LONGEST_PAUSE_SECONDS = poll
+
 tasks = Tasks("Shop App")
 job = tasks.kind(
     "job",
@@ -85,6 +93,14 @@ def run(task, connection):
     return {"n": n, "text": "'é\\"}
 
 
+def wait_for_failure(id):
+    with psycopg.connect(url, autocommit=True) as own:
+        try:
+            job.wait(own, id, 3600)
+        except TaskFailedError:
+            say(str(id))
+
+
 def answer(connection, command, id=None, argument=None, options=None):
     match command:
         case "schedule":
@@ -97,6 +113,22 @@ def answer(connection, command, id=None, argument=None, options=None):
             return status and list(asdict(status).values())
         case "wait":
             return job.wait(connection, id, argument)
+        case "wait for each":
+            with ThreadPoolExecutor(len(id)) as threads:
+                list(threads.map(wait_for_failure, id))
+            return None
+        case "wait in a child":
+            if os.fork() == 0:
+                signal.alarm(120)  # a test can kill only the parent
+                wait_for_failure(id)
+                os._exit(0)
+            return os.wait()[1]
+        case "channels":
+            return connection.execute("select pg_listening_channels()").rowcount
+        case "hold":
+            while not os.path.exists("gate"):
+                time.sleep(0.01)
+            return None
         case "declare":
             return job.declare(connection)
     connection.execute(command)
@@ -114,6 +146,12 @@ else:
     logging.basicConfig(level=logging.INFO)
     begin = (lambda: psycopg.connect(url)) if settings.get("connects") else None
     worker = Worker(
-        tasks, url, concurrency=settings["concurrency"], grace=settings["grace"], transaction=begin
+        tasks,
+        url,
+        concurrency=settings["concurrency"],
+        grace=settings["grace"],
+        transaction=begin,
+        poll_interval=poll or 0.25,
+        direct_url=settings.get("direct"),
     )
     worker.run()

@@ -125,5 +125,9 @@ with transaction() as declaring:
     job.declare(declaring)
 if scenario == "five jobs":
     five_jobs()
+elif scenario == "wait":
+    print("scheduled", flush=True)
+    with transaction() as waiting:
+        job.wait(waiting, 1, 120)
 else:
     one_job(first_session_is_read_only if scenario == "read-only" else sessionmaker(engine))

@@ -69,6 +69,16 @@ def require_writable(connection: Any, transaction_read_only: str) -> None:
         raise ReadOnlyServerError("the server is read-only")
 
 
+def of_psycopg(connection: Any) -> psycopg.Connection[Any] | None:
+    """The connection of psycopg that is behind this one, if there is one."""
+    if alchemy := _of_sqlalchemy(connection):
+        connection = alchemy.connection.dbapi_connection
+    elif hasattr(connection, "ensure_connection"):  # Django
+        connection.ensure_connection()
+        connection = connection.connection
+    return connection if isinstance(connection, psycopg.Connection) else None
+
+
 def _of_sqlalchemy(connection: Any) -> Any:
     """The Connection, if this is one of SQLAlchemy or a Session; otherwise None."""
     if hasattr(connection, "get_bind"):

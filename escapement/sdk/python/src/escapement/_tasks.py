@@ -6,12 +6,14 @@ import re
 import time
 import uuid
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, TypeVar, cast
+from typing import Any, Literal, LiteralString, TypeVar, cast
 
 from escapement._sql import Duration, first_row, interval, seconds, sqlstate, to_json
 from escapement._task import Task
+from escapement._waiter import Waiter
 
 Id = str | int | uuid.UUID
 State = Literal["SCHEDULED", "RUNNING", "DONE", "CANCELLED", "FAILED", "QUARANTINED", "UNKNOWN"]
@@ -181,15 +183,18 @@ class Kind:
     def wait(self, connection: Any, id: Id, timeout: Duration) -> Any:
         """Returns the task's result when it is done. Raises TaskFailedError or TimeoutError."""
         deadline = time.monotonic() + seconds(timeout)
-        pause = 0.01
+        with closing(Waiter(connection, *self._key(id)[:2])) as waiter:
+            return self._wait(connection, id, deadline, waiter)
+
+    def _wait(self, connection: Any, id: Id, deadline: float, waiter: Waiter) -> Any:
         try:
-            status = self._status(connection, id, 0)
+            status = self._status(connection, id, 0, waiter.listens)
         except Exception as refusal:
             if sqlstate(refusal) != "25000":
                 raise
             # Waiting can't succeed in a transaction. Outside of one, the next call works.
             try:
-                status = self.find(connection, id)
+                status = self._status(connection, id, None, waiter.listens)
             except Exception:  # noqa: BLE001
                 raise refusal from None
         while True:
@@ -201,14 +206,17 @@ class Kind:
             if left <= 0:
                 state = status.state if status else "not known"
                 raise TimeoutError(f"the task {self.name}/{id} is still {state}")
-            time.sleep(min(pause, left))
-            pause = min(2 * pause, 0.25)
-            status = self.find(connection, id)
+            waiter.pause(left)
+            status = self._status(connection, id, None, waiter.listens)
 
-    def _status(self, connection: Any, id: Id, wait: Duration | None) -> Status | None:
+    def _status(
+        self, connection: Any, id: Id, wait: Duration | None, listens: bool = False
+    ) -> Status | None:
+        """If it `listens`, the ledger sends notifications of ended tasks for a while."""
+        call: LiteralString = "internal_poll_result" if listens else "task_result"
         row = first_row(
             connection,
-            "select state, result, failure from escapement.task_result(%s, %s, %s, %s::interval)",
+            f"select state, result, failure from escapement.{call}(%s, %s, %s, %s::interval)",
             *(*self._key(id), interval(wait)),
         )
         if row is None:

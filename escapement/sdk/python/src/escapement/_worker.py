@@ -11,6 +11,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from typing import Final
 
 import psycopg
 
@@ -18,6 +19,7 @@ from escapement._attempt import RELEASE, UNCOMMITTED, Attempt, Transaction, log
 from escapement._ledger import Session
 from escapement._sql import Duration, interval, seconds
 from escapement._tasks import Tasks
+from escapement._wakeups import Admission, WakeUps
 
 PREFETCH_SECONDS = 0.2  # it fetches ahead what its threads finish in this time
 MAX_PREFETCH = 250
@@ -28,12 +30,21 @@ QUIET_SECONDS = 10  # between two warnings about the ledger
 MIN_POLL_SECONDS = 0.01
 MAX_STUCK_FACTOR = 3  # replaced threads, as a multiple of the concurrency
 
+ADMIT: Final = "select escapement.internal_admit_requests(%s);"
+FETCH: Final = (
+    "select token, kind, source, event_id, tenant, subject, data, attempt, tries_left,"
+    " due_at, idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
+    " from escapement.worker_fetch(%s, %s, %s, %s::text[], %s)"
+)
+
 
 class Worker:
     """Runs the handlers of an application's kinds.
 
     `transaction` returns a context manager for each attempt, which commits on success and otherwise
     rolls back. The handler gets what it yields. By default, that is a connection of psycopg.
+
+    `direct_url` is the address of PostgreSQL itself, for wake-ups, if `conninfo` is a pooler's.
     """
 
     def __init__(
@@ -45,10 +56,11 @@ class Worker:
         poll_interval: Duration = 0.25,
         grace: Duration = 20,
         transaction: Transaction | None = None,
+        direct_url: str | None = None,
     ) -> None:
         if concurrency < 1 or seconds(poll_interval) <= 0 or seconds(grace) < 0:
             raise ValueError("concurrency and poll_interval must be above 0, and grace 0 or more")
-        if conninfo.startswith("jdbc:"):
+        if conninfo.startswith("jdbc:") or (direct_url or "").startswith("jdbc:"):
             raise ValueError("remove jdbc: from the address: postgresql://USER@HOST:PORT/DATABASE")
         if transaction is None and "django.db" in sys.modules:
             log.warning(
@@ -63,8 +75,14 @@ class Worker:
         self._commits = transaction is None  # whether transactions are known to commit
         self._ledger = Session(conninfo)
         self._queues: list[tuple[str, list[str]]] = []
-        # Unlike an Event, a SimpleQueue may be used in a signal handler.
-        self._wake: queue.SimpleQueue[None] = queue.SimpleQueue()
+        # Unlike an Event, a SimpleQueue may be used in a signal handler. True asks for a turn with
+        # a fetch; False says only that the wake-ups have changed.
+        self._wake: queue.SimpleQueue[bool] = queue.SimpleQueue()
+        self._wake_ups = WakeUps(
+            direct_url or conninfo,
+            is_idle=lambda: len(self._held) < concurrency,
+            changed=lambda: self._wake.put(False),
+        )
         self._ready: queue.SimpleQueue[Attempt | None] = queue.SimpleQueue()
         self._stop_at = math.inf
         self._fetched_at = self._measured_at = self._fetch_at = 0.0
@@ -85,8 +103,10 @@ class Worker:
                 self._declare()
                 for _ in range(self._concurrency):
                     self._start_thread()
+                self._wake_ups.start()
                 self._work()
         finally:
+            self._wake_ups.stop()
             for _ in range(self._concurrency):
                 self._ready.put(None)
             self._ledger.close()
@@ -94,7 +114,7 @@ class Worker:
     def stop(self) -> None:
         """Lets run() return when the running handlers have, or after the grace period."""
         self._stop_at = min(self._stop_at, time.monotonic() + self._grace)
-        self._wake.put(None)
+        self._wake.put(True)
 
     @contextmanager
     def _signals(self) -> Iterator[None]:
@@ -133,6 +153,7 @@ class Worker:
             for one in queues:
                 kinds.setdefault(one, []).append(name)
         self._queues = list(kinds.items())
+        self._wake_ups.queues = set(kinds)
         self._fetch(0)
         log.info("worker %s runs %s", self._name, ", ".join(self._handlers))
 
@@ -158,17 +179,25 @@ class Worker:
             log.warning("stopped without the ledger; the leases will expire: %s", error)
 
     def _sleep_until(self, wake_at: float) -> None:
-        with suppress(queue.Empty):
-            self._wake.get(timeout=max(0, wake_at - time.monotonic()))
-            self._fetch_at = 0
-            while True:
-                self._wake.get_nowait()
+        while True:
+            wants_tasks = self._has_room() and self._stop_at == math.inf
+            until = min(wake_at, self._wake_ups.fetch_at() if wants_tasks else math.inf)
+            woken = False
+            with suppress(queue.Empty):
+                woken = self._wake.get(timeout=max(0, until - time.monotonic()))
+                while True:
+                    woken |= self._wake.get_nowait()
+            if woken:
+                self._fetch_at = 0
+            if woken or time.monotonic() >= until:
+                return
 
     def _try_turn(self) -> float:
         try:
             return self._turn()
         except psycopg.Error as error:
             self._log_trouble(error)
+            self._wake_ups.postpone(time.monotonic() + RETRY_SECONDS)
             return time.monotonic() + RETRY_SECONDS
 
     def _log_trouble(self, error: psycopg.Error) -> None:
@@ -212,13 +241,10 @@ class Worker:
         wanted = 0
         if self._has_room() and not stopping:
             wanted = min(1000, self._concurrency + self._prefetch - len(self._held))
-        if (wanted and now >= self._fetch_at) or now >= self._fetched_at + REPORT_SECONDS:
-            found = self._fetch(wanted)
-            # Slow fetches must be larger, or the threads would mostly wait for them.
-            took = time.monotonic() - self._fetched_at
-            self._ahead = min(max(PREFETCH_SECONDS, 4 * took), MAX_WAIT_SECONDS / 2)
-            self._pause = min(MIN_POLL_SECONDS if found else 2 * self._pause, self._poll_interval)
-            self._fetch_at = now if wanted and found == wanted else time.monotonic() + self._pause
+        if wanted and now >= min(self._fetch_at, self._wake_ups.fetch_at()):
+            self._fetch_tasks(wanted, now)
+        elif now >= self._fetched_at + REPORT_SECONDS:
+            self._fetch(0)
         with self._lock:
             due = [a.report_at if a.failure else a.renew_at for a in self._held]
         if self._has_room() and not stopping:
@@ -228,16 +254,30 @@ class Worker:
     def _has_room(self) -> bool:
         return len(self._held) < self._concurrency + self._prefetch // 4
 
-    def _fetch(self, limit: int, *, stop: bool = False) -> int:
+    def _fetch_tasks(self, wanted: int, now: float) -> None:
+        woken, connected, admission = self._wake_ups.take()
+        found = self._fetch(wanted, admission=admission)
+        if woken and not found:
+            self._wake_ups.found_nothing()
+        # Slow fetches must be larger, or the threads would mostly wait for them.
+        took = time.monotonic() - self._fetched_at
+        self._ahead = min(max(PREFETCH_SECONDS, 4 * took), MAX_WAIT_SECONDS / 2)
+        # Where tasks come without a wake-up, as under a rate limit, more are likely to follow.
+        pause = MIN_POLL_SECONDS if found and not woken else 2 * self._pause
+        self._pause = min(math.inf if connected else pause, self._poll_interval)
+        self._fetch_at = now if found == wanted else time.monotonic() + self._pause
+
+    def _fetch(self, limit: int, *, stop: bool = False, admission: Admission | None = None) -> int:
         found = 0
         self._queues.append(self._queues.pop(0))  # they take turns to be first
-        for name, kinds in self._queues:
+        xact, admitted = admission or (None, None)
+        for name, kinds in sorted(self._queues, key=lambda one: one[0] != admitted):
             self._fetched_at = time.monotonic()
-            for row in self._ledger.call(
-                "select token, kind, source, event_id, tenant, subject, data, attempt, tries_left,"
-                " due_at, idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
-                " from escapement.worker_fetch(%s, %s, %s, %s::text[], %s)",
-                *(self._name, name, limit - found, kinds, stop),
+            arguments = (self._name, name, limit - found, kinds, stop)
+            for row in (
+                self._ledger.call(ADMIT + FETCH, xact, *arguments)
+                if name == admitted
+                else self._ledger.call(FETCH, *arguments)
             ):
                 attempt = Attempt(row, self._fetched_at)
                 with self._lock:
@@ -283,9 +323,11 @@ class Worker:
         attempt.report_at = time.monotonic() + RETRY_SECONDS
         # A transaction that cancels the task can keep it locked.
         with suppress(psycopg.errors.LockNotAvailable):
+            # With a shorter lock_timeout than a second, the commit would send no wake-ups.
             (row,) = self._ledger.call(
                 "set local lock_timeout = '50ms';"
-                " select escapement.worker_fail(%s, %s, %s::interval, %s) as state",
+                " select state, set_config('lock_timeout', '1s', true)"
+                " from escapement.worker_fail(%s, %s, %s::interval, %s) state",
                 *(attempt.token, error, interval(snooze), retry),
             )
             if row["state"] == "DONE":
@@ -315,7 +357,7 @@ class Worker:
                 else:
                     self._held.discard(attempt)
             if failure or self._has_room():
-                self._wake.put(None)
+                self._wake.put(True)
             if attempt.replaced:
                 break
         session.close()

@@ -97,6 +97,27 @@ class PythonWorkerCrashTest extends WorkerConformance {
     assertThat(effects()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"django", "sqlalchemy"})
+  void aWaitOnTheConnectionOfAnOrmListens(String orm, @TempDir Path directory) throws Exception {
+    startOrm(orm, "wait", directory);
+    awaitListeners(1);
+    awaitPollOfListeningWaiter();
+  }
+
+  @Test
+  void aWaitInAForkedProcessHasItsOwnListener() throws Exception {
+    call("'declare'");
+    schedule(1, 2, "");
+    notifyOfEnds(true);
+    Tool parent = startCalls(RARE_POLLS, "'wait for each', [1]", "'wait in a child', 2");
+    awaitListeners(1);
+    java().cancel(Job.class, 1);
+    awaitListeners(2);
+    java().cancel(Job.class, 2);
+    assertThat(parent.finish().lines()).containsExactly("1", "null", "2", "0");
+  }
+
   /** Returns when its tasks are admitted. */
   private Tool startOrm(String orm, String scenario, Path directory) throws Exception {
     Path program = Library.PYTHON.project().resolve("orms.py");

@@ -18,12 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What every worker library must do. A Java application schedules the tasks. */
-abstract class WorkerConformance extends WorkerProtocolScenarios {
+abstract class WorkerConformance extends WakeUpScenarios {
 
   private final Library library;
 
   WorkerConformance(Library library) {
-    super(library, null);
+    super(library);
     this.library = library;
   }
 

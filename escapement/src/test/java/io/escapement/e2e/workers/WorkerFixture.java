@@ -146,13 +146,23 @@ abstract class WorkerFixture {
   }
 
   List<String> callWith(Path other, String... calls) throws Exception {
-    String all = ("[[" + String.join("], [", calls) + "]]").replace('\'', '"');
     List<String> answers = new ArrayList<>();
-    for (String line :
-        start(other, url(), Map.of("calls", JSON.readTree(all))).finish().lines().toList()) {
+    for (String line : startCalls(other, Map.of(), calls).finish().lines().toList()) {
       answers.add(JSON.readTree(line).toString().replace('"', '\''));
     }
     return answers;
+  }
+
+  /** Starts such a program, and does not wait for it. */
+  Tool startCalls(Map<String, Object> settings, String... calls) throws IOException {
+    return startCalls(program, settings, calls);
+  }
+
+  private Tool startCalls(Path script, Map<String, Object> settings, String... calls)
+      throws IOException {
+    Map<String, Object> all = new HashMap<>(settings);
+    all.put("calls", JSON.readTree(("[[" + String.join("], [", calls) + "]]").replace('\'', '"')));
+    return start(script, url(), all);
   }
 
   Tool start(String url) throws IOException {
