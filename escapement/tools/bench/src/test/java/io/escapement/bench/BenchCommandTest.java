@@ -102,6 +102,23 @@ class BenchCommandTest {
     assertThat(said(out)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --peers missing                  | no side is installed; give --peers or --jpa
+          --sides quartz                   | --sides: 'quartz' is unknown; use [graphile-worker, node,
+          --sides graphile-worker          | --sides: graphile-worker needs --peers DIRECTORY
+          --sides spring --jpa missing.jar | --sides: spring needs --jpa JAR
+          --idle 0s                        | --idle must be a positive time
+          """)
+  void aLatencyThatCanNotBeMeasuredIsRefusedBeforeAServerIsStarted(String options, String reason) {
+    assertThat(run(("bench latency " + options).split(" ", -1))).isEqualTo(2);
+    assertThat(said(err)).startsWith("escapement: " + reason);
+    assertThat(said(out)).isEmpty();
+  }
+
   @Test
   void everyBenchmarkSaysWhatItMeasures() {
     for (String name : new CommandLine(new BenchCommands()).getSubcommands().keySet()) {
