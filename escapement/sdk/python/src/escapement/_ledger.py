@@ -29,7 +29,7 @@ class _Connection(psycopg.Connection[Any]):
 
 
 class Session:
-    """One thread's connection, which is opened again after it has failed."""
+    """A connection for one thread at a time, which is opened again after it has failed."""
 
     def __init__(self, conninfo: str) -> None:
         given = {**DEFAULTS, **conninfo_to_dict(conninfo), "client_encoding": "UTF8"}

@@ -92,6 +92,8 @@ class Worker:
         self._quiet_until = 0.0
         self._lock = threading.Lock()  # for the following, and the attempts' state
         self._held: set[Attempt] = set()
+        # Idle ones. The last used is taken first, so that a task rarely waits for a new session.
+        self._sessions: list[Session] = []
         self._finished = 0
         self._stuck = 0
 
@@ -341,13 +343,16 @@ class Worker:
         threading.Thread(target=self._run_tasks, name="escapement-handler", daemon=True).start()
 
     def _run_tasks(self) -> None:
-        session = Session(self._conninfo)
         while attempt := self._ready.get():
             attempt.thread, attempt.running = threading.get_ident(), True
+            with self._lock:
+                session = self._sessions.pop() if self._sessions else Session(self._conninfo)
             failure = attempt.run(self._handlers[attempt.task.kind], session, self._transaction)
             if not failure and not self._commits:
                 failure = UNCOMMITTED
             with self._lock:
+                if not attempt.replaced:
+                    self._sessions.append(session)
                 attempt.running = False
                 attempt.failure = attempt.failure or failure
                 self._stuck -= attempt.replaced
@@ -359,5 +364,8 @@ class Worker:
             if failure or self._has_room():
                 self._wake.put(True)
             if attempt.replaced:
-                break
-        session.close()
+                session.close()
+                return
+        with self._lock:
+            while self._sessions:
+                self._sessions.pop().close()
