@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.escapement.e2e.Distribution.Result;
 import io.escapement.e2e.TestServers.Kind;
+import io.escapement.e2e.workers.Library;
 import io.escapement.ledger.OnlyWithChaos;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -190,6 +191,41 @@ class BenchEndToEndTest {
             "batch cpu_ms_per_task",
             "db-scheduler tasks_per_s",
             "db-scheduler cpu_ms_per_task");
+  }
+
+  @Test
+  @OnlyWithChaos
+  void jobsThatWriteARowAreMeasuredWithoutKafka() throws Exception {
+    assertThat(
+            figures("application", with(APPLICATION, "dispatch", "--sides=single", "--no-kafka")))
+        .contains("single tasks_per_s");
+  }
+
+  @Test
+  @OnlyWithChaos
+  void theLatencyOfAWorkerIsMeasured() throws Exception {
+    assertThat(
+            positiveFigures("latency", "latency", "--peers=" + Library.NODE.project(), "--idle=1s"))
+        .containsExactly(
+            "node start_p50",
+            "node start_p90",
+            "node result_p50",
+            "node result_p90",
+            "node start_after_idle");
+  }
+
+  @Test
+  @OnlyWithChaos
+  void commitsAreMeasuredWithAndWithoutWakeUps() throws Exception {
+    assertThat(positiveFigures("commits", "commits", "--repeats=2"))
+        .contains("with commits_per_s", "without commits_per_s", "with ratio_to_without");
+  }
+
+  @Test
+  @OnlyWithChaos
+  void theStartOfUpIsMeasured() throws Exception {
+    assertThat(positiveFigures("startup", "startup", "--no-kafka"))
+        .containsExactly("first start first_task_s", "restart first_task_s");
   }
 
   @Tag("long")

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every turn gets a new database, the same jobs and a login without special rights. For
  * Escapement, a task counts when the relay has sent its outcome, so the relay can't leave its work
- * for later.
+ * for later. Without Kafka, it counts when it is finalized as DONE.
  *
  * @param warmUp jobs before those that are measured
  * @param peers the directory where the sides in Node.js and Python are installed
@@ -48,13 +48,14 @@ record ApplicationCase(
   /**
    * What was measured.
    *
-   * @param relayLagMillis by how much waiting for the relay lengthened the measured time
+   * @param lagMillis by how much waiting for the relay, or for finalization, lengthened the
+   *     measured time
    * @param cpuMillis for each job, by process
    * @param compilerMillis the part of it that JIT compilers took
    */
   record Result(
       double perSecond,
-      long relayLagMillis,
+      long lagMillis,
       Map<String, Double> cpuMillis,
       Optional<Double> compilerMillis) {
 
@@ -129,18 +130,25 @@ record ApplicationCase(
   private Result measure(Side side, BenchInstance instance, ApplicationDatabase application) {
     BenchDatabase database = instance.database();
     Progress start = await(instance, database::effectsBegun, Math.max(1, warmUp));
-    CpuMeter cpu = instance.cpuMeter("Kafka");
+    CpuMeter cpu = instance.cpuMeter(run.usesKafka() ? "Kafka" : "benchmark");
     Progress end =
         await(instance, database::effectsBegun, warmUp + (long) (measured * MEASURED_SHARE));
     // With very few jobs, both counts can be the same.
     long jobs = Math.max(1, end.jobs() - start.jobs());
     Map<String, Double> cpuMillis = cpu.millisPerTask(jobs);
     Optional<Double> compilerMillis = cpu.compilerMillisPerTask(jobs);
+    long countedAt = end.epochMillis();
+    if (side.isEscapement() && !run.usesKafka()) {
+      // A task leaves its budget when it is finalized.
+      countedAt = await(instance, () -> all() - database.outstanding(""), end.jobs()).epochMillis();
+    }
 
     await(instance, database::effectsBegun, all());
     await(instance, application::effects, all());
-    long lagMillis =
-        side.isEscapement() ? Math.max(0, relayedAt(instance, end) - end.epochMillis()) : 0;
+    if (side.isEscapement() && run.usesKafka()) {
+      countedAt = relayedAt(instance, end);
+    }
+    long lagMillis = Math.max(0, countedAt - end.epochMillis());
     if (database.effectsBegun() != all() || !application.hasOneEffectForEach(all())) {
       throw new CommandFailure(
           "%s did not write exactly one row for each of %d jobs: %d were inserted, %d committed"

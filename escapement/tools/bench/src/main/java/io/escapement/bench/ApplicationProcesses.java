@@ -30,7 +30,7 @@ final class ApplicationProcesses implements AutoCloseable {
 
   /** Starts a turn, which ends when the instance is closed. */
   void start(Side side, BenchInstance instance, LedgerConfig login) {
-    if (side.isEscapement()) {
+    if (side.isEscapement() && of.run().usesKafka()) {
       if (relay == null) {
         relay = new WarmProcess("relay", command("relay"), of.run());
       }
@@ -80,15 +80,26 @@ final class ApplicationProcesses implements AutoCloseable {
 
   private Map<String, String> springSettings(Side side, Config config) {
     return Map.of(
-        "spring.profiles.active", side == Side.JPA_SINGLE ? "jpa,single" : side.toString(),
-        "spring.datasource.url", config.text(Key.LEDGER_URL),
-        "spring.datasource.username", config.text(Key.LEDGER_USER),
-        "spring.datasource.password", config.text(Key.LEDGER_PASSWORD),
-        "BENCH_PEER_THREADS", "" + of.tuning().peerThreads(),
-        "BENCH_KAFKA", config.text(Key.KAFKA_BOOTSTRAP_SERVERS),
-        "BENCH_TOPICS", config.text(Key.TOPICS_PREFIX),
-        "BENCH_THREADS", "" + config.number(Key.DISPATCHER_THREADS),
-        "BENCH_POOL", "" + config.number(Key.LEDGER_POOL));
+        "spring.profiles.active",
+        side == Side.JPA_SINGLE ? "jpa,single" : side.toString(),
+        "spring.datasource.url",
+        config.text(Key.LEDGER_URL),
+        "spring.datasource.username",
+        config.text(Key.LEDGER_USER),
+        "spring.datasource.password",
+        config.text(Key.LEDGER_PASSWORD),
+        "BENCH_PEER_THREADS",
+        "" + of.tuning().peerThreads(),
+        "BENCH_KAFKA",
+        config.text(Key.KAFKA_BOOTSTRAP_SERVERS),
+        "BENCH_KAFKA_ENABLED",
+        "" + of.run().usesKafka(),
+        "BENCH_TOPICS",
+        config.text(Key.TOPICS_PREFIX),
+        "BENCH_THREADS",
+        "" + config.number(Key.DISPATCHER_THREADS),
+        "BENCH_POOL",
+        "" + config.number(Key.LEDGER_POOL));
   }
 
   @Override

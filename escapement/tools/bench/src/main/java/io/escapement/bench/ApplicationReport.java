@@ -13,11 +13,12 @@ record ApplicationReport(BenchRun run, Figures figures) {
     result
         .compilerMillis()
         .ifPresent(millis -> figures.add(side.toString(), "jit_ms_per_task", millis, "ms"));
+    String awaited = run.usesKafka() ? "the relay's lag" : "finalization";
     run.print(
         "  %s: %.0f tasks/s%s",
         side,
         result.perSecond(),
-        side.isEscapement() ? ", with " + result.relayLagMillis() + " ms for the relay's lag" : "");
+        side.isEscapement() ? ", with " + result.lagMillis() + " ms for " + awaited : "");
     result
         .cpuMillis()
         .forEach(

@@ -5,6 +5,7 @@ import io.escapement.cli.StopSignal;
 import io.escapement.cli.base.ConfiguredCommand;
 import io.escapement.config.Config;
 import io.escapement.config.Key.Group;
+import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,6 +73,16 @@ abstract class BenchCommand extends ConfiguredCommand {
   /** Refuses options that contradict each other, before servers are started. */
   void checkOptions() {}
 
+  /** Whether it has the option {@code --no-kafka}. */
+  boolean offersNoKafka() {
+    return false;
+  }
+
+  /** Whether what the options select can be measured without Kafka. */
+  boolean runsWithoutKafka() {
+    return offersNoKafka();
+  }
+
   /** Adds an option with its default values, the second one for {@code --quick}. */
   final Amount amount(String name, int usual, int quickly, String meaning) {
     Amount amount = new Amount(name, usual, quickly, meaning);
@@ -124,6 +135,9 @@ abstract class BenchCommand extends ConfiguredCommand {
   @Override
   protected final void addOptions(CommandSpec spec) {
     amounts.forEach(amount -> spec.addOption(amount.option));
+    if (offersNoKafka()) {
+      addNoKafka(spec, "Run Escapement on PostgreSQL alone.");
+    }
   }
 
   @Override
@@ -133,9 +147,18 @@ abstract class BenchCommand extends ConfiguredCommand {
     checkOptions();
     write(List.of());
     Config config = config();
+    boolean kafka = !KafkaMode.isOff(config);
+    if (!kafka && !runsWithoutKafka()) {
+      throw CommandFailure.usageError(
+          "only latency, commits, startup and dispatch --case application can run without Kafka",
+          null);
+    }
     StopSignal stop = StopSignal.install();
     BooleanSupplier stopped = () -> stop.requested().isDone();
-    print(given ? "using the configured servers" : "starting PostgreSQL and Kafka");
+    print(
+        given
+            ? "using the configured servers"
+            : "starting PostgreSQL" + (kafka ? " and Kafka" : ""));
     Figures figures;
     try (BenchRun run =
         given

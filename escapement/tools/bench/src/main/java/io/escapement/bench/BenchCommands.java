@@ -25,6 +25,7 @@ import picocli.CommandLine.Spec;
       PipelineBench.class,
       LatencyBench.class,
       CommitsBench.class,
+      StartupBench.class,
       PressureBench.class,
       SchedulesBench.class,
       LimitsBench.class,

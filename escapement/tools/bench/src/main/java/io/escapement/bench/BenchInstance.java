@@ -17,10 +17,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The ledger, topics and processes of one case; closing removes them. Not thread-safe. */
 final class BenchInstance implements AutoCloseable {
@@ -39,7 +41,7 @@ final class BenchInstance implements AutoCloseable {
 
   private final Config config;
   private final BenchDatabase database;
-  private final BenchTopics topics;
+  private final @Nullable BenchTopics topics;
   private final Path scratch;
   private final BenchRun run;
   private final boolean ownsDatabase;
@@ -53,7 +55,7 @@ final class BenchInstance implements AutoCloseable {
     this.run = run;
     this.ownsDatabase = ownsDatabase;
     assembly().createTopics(List.of());
-    this.topics = new BenchTopics(config);
+    this.topics = run.usesKafka() ? new BenchTopics(config) : null;
   }
 
   static BenchInstance create(
@@ -90,7 +92,7 @@ final class BenchInstance implements AutoCloseable {
   }
 
   BenchTopics topics() {
-    return topics;
+    return Objects.requireNonNull(topics, "this run has no Kafka");
   }
 
   Assembly assembly() {
@@ -135,7 +137,9 @@ final class BenchInstance implements AutoCloseable {
     new ApplicationSetup(APPLICATION, login.user(), withServer)
         .run(config.directLedger(), config.text(Key.RELAY_SLOT), login.password());
     database.allowSchemas();
-    topics.create(names().dispatch(APPLICATION));
+    if (topics != null) {
+      topics.create(names().dispatch(APPLICATION));
+    }
     return login;
   }
 
@@ -229,7 +233,7 @@ final class BenchInstance implements AutoCloseable {
           "the relay to lead",
           () -> {
             writer.update("outbox", OutboxRows.hints(0, 1));
-            return topics.ends(List.of(names().dispatch("default"))) > 0;
+            return topics().ends(List.of(names().dispatch("default"))) > 0;
           });
     }
   }

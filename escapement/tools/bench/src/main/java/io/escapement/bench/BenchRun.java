@@ -6,6 +6,7 @@ import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
+import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,13 +67,19 @@ final class BenchRun implements AutoCloseable {
       throws IOException {
     Path scratch = newScratch();
     Path data = directory == null ? scratch.resolve("data") : directory;
+    EmbeddedStack.Config servers =
+        new EmbeddedStack.Config(
+            data.toAbsolutePath().normalize(), "escapement", 0, 0, directory == null);
+    boolean kafka = !KafkaMode.isOff(config);
     EmbeddedStack stack =
         EmbeddedStack.start(
-            new EmbeddedStack.Config(
-                data.toAbsolutePath().normalize(), "escapement", 0, 0, directory == null),
+            kafka ? servers : servers.withoutBroker(),
             Map.of("shared_preload_libraries", "pg_stat_statements"));
     Config own =
-        config.withServers(stack.jdbcUrl(), EmbeddedDatabase.USER, stack.bootstrapServers());
+        config.withServers(
+            stack.jdbcUrl(),
+            EmbeddedDatabase.USER,
+            kafka ? stack.bootstrapServers() : config.text(Key.KAFKA_BOOTSTRAP_SERVERS));
     return new BenchRun(own, scratch, stack, stopped, output);
   }
 
@@ -95,6 +102,10 @@ final class BenchRun implements AutoCloseable {
       own = own.with(setting.getKey(), setting.getValue());
     }
     return BenchInstance.create(own, name, migrate, scratch, this);
+  }
+
+  boolean usesKafka() {
+    return !KafkaMode.isOff(config);
   }
 
   /** A directory that is deleted at the end. */

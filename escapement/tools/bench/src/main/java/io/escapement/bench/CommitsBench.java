@@ -33,6 +33,11 @@ final class CommitsBench extends BenchCommand {
   }
 
   @Override
+  boolean offersNoKafka() {
+    return true;
+  }
+
+  @Override
   Figures measure(BenchRun run) {
     Figures figures = new Figures("commits");
     try (BenchInstance instance = run.instance(Map.of())) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
       "  transactional  completed tasks per second if each handler writes a table in the transaction"
           + " that completes its task; a tenth of the tasks",
       "  application  jobs per second if each inserts a row into a table of the application, for"
-          + " each of --sides in turns, with the relay; prints the ratios to other software",
+          + " each of --sides in turns, with the relay unless --no-kafka is given; prints the ratios to other software",
       "  tenants     completed tasks per second from a large backlog of many tenants, compared with"
           + " the same backlog of few; a repeat takes ten minutes",
       "  lateness    time from due time to claim, at 500 and 2,000 tasks per second; takes four"
@@ -126,6 +126,16 @@ final class DispatchBench extends BenchCommand {
 
   DispatchBench() {
     super(Group.LEDGER, Group.KAFKA, Group.RELAY, Group.DISPATCHER);
+  }
+
+  @Override
+  boolean offersNoKafka() {
+    return true;
+  }
+
+  @Override
+  boolean runsWithoutKafka() {
+    return measured == Case.application;
   }
 
   @Override

@@ -77,6 +77,11 @@ final class LatencyBench extends BenchCommand {
   }
 
   @Override
+  boolean offersNoKafka() {
+    return true;
+  }
+
+  @Override
   void checkOptions() {
     if (idle != null && !idle.isPositive()) {
       throw CommandFailure.usageError("--idle must be a positive time, for example 1m", null);

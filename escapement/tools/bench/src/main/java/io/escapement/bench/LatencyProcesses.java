@@ -80,8 +80,7 @@ final class LatencyProcesses implements AutoCloseable {
     }
   }
 
-  private static Map<String, String> springSettings(
-      LatencySide side, Config config, LedgerConfig login) {
+  private Map<String, String> springSettings(LatencySide side, Config config, LedgerConfig login) {
     return Map.of(
         "spring.profiles.active", "latency",
         "spring.datasource.url", login.url(),
@@ -90,6 +89,7 @@ final class LatencyProcesses implements AutoCloseable {
         "BENCH_SERVER", "" + !side.needsServer(),
         "BENCH_DISPATCHER", "true",
         "BENCH_KAFKA", config.text(Key.KAFKA_BOOTSTRAP_SERVERS),
+        "BENCH_KAFKA_ENABLED", "" + run.usesKafka(),
         "BENCH_TOPICS", config.text(Key.TOPICS_PREFIX));
   }
 

@@ -73,6 +73,7 @@ class BenchCommandTest {
           --case application --jpa missing.jar   | --jpa: missing.jar is not a file; build it
           --case application --peers missing     | --peers: there is no pg-boss in missing; install
           --peers missing                        | --peers: there is no pg-boss in missing; install
+          --no-kafka                             | only latency, commits, startup and dispatch --case
           --sides single                         | --sides and --jpa need --case application
           """)
   void aSideThatCanNotRunIsRefusedBeforeAServerIsStarted(String options, String reason) {

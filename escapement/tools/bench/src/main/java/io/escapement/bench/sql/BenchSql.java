@@ -38,7 +38,7 @@ public final class BenchSql implements AutoCloseable {
     this.connection = connection;
   }
 
-  static BenchSql connect(LedgerConfig config) {
+  public static BenchSql connect(LedgerConfig config) {
     try {
       return new BenchSql(
           Connections.connect(config, "ApplicationName", "escapement bench", "socketTimeout", "0"));

@@ -48,7 +48,7 @@ public final class Producers implements AutoCloseable {
     String data = "x".repeat(shape.valueBytes());
     while (System.nanoTime() - startNanos < time.toNanos()) {
       long job = jobs.incrementAndGet();
-      String tenant = shape.tenant((int) (job % shape.tenants()));
+      String tenant = shape.tenant(job);
       connection.number("schedule_job", shape.source(), "" + job, shape.kind(), data, tenant);
       connection.commit();
     }

@@ -20,7 +20,8 @@ class JpaBenchApplication {
 
   private static final String RUN = "run with: ";
 
-  public static void main(String[] arguments) throws IOException, InterruptedException, TimeoutException {
+  public static void main(String[] arguments)
+      throws IOException, InterruptedException, TimeoutException {
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       ConfigurableApplicationContext turn =

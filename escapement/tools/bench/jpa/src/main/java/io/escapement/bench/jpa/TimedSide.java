@@ -64,17 +64,16 @@ class TimedSide {
   }
 
   private void run(Timed task) throws InterruptedException, TimeoutException {
-    transaction.executeWithoutResult(
-        status -> {
-          tasks.schedule(task, id(task.job()));
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void beforeCompletion() {
-                  sinceNanos.put(task.job(), System.nanoTime());
-                }
-              });
-        });
+    transaction.executeWithoutResult(status -> {
+      tasks.schedule(task, id(task.job()));
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void beforeCompletion() {
+              sinceNanos.put(task.job(), System.nanoTime());
+            }
+          });
+    });
     if (task.millis() > 0) {
       var _ = tasks.awaitResult(Timed.class, task.job(), String.class, Duration.ofMinutes(1));
       measure(task.job());
