@@ -159,7 +159,7 @@ class BenchEndToEndTest {
     Path node = scratch.resolve("node_modules/.bin/node");
     Files.createDirectories(node.getParent());
     Files.createDirectory(scratch.resolve("node_modules/pg-boss"));
-    Files.writeString(node, "#!/bin/sh\ncat > /dev/null\n");
+    Files.writeString(node, "#!/bin/sh\n");
     assertThat(node.toFile().setExecutable(true)).isTrue();
     assertThat(
             quickly(
