@@ -5025,7 +5025,7 @@ function escapement.internal_admit_requests(p_xact bigint)
   language plpgsql, volatile, parallel unsafe, security definer
   set lock_timeout=5ms
   set search_path=escapement, pg_temp
-  body 21dfe7cf98ba8859e1f177824d9d8f34
+  body c8c23aef1d74da7800dbb75755a984d9
 grant execute to escapement_dispatcher
 comment Decides a few requests that were enqueued in the transaction p_xact or later, so that the caller can
 claim their tasks in the same transaction. Returns those tasks. Call it before anything else in that
@@ -5656,10 +5656,13 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 411ec797b8ca94e6d6e4939641367e40
+  body 76beec32917f9581ccf31fb9a8f342e2
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
+
+If the transaction has just admitted tasks, and the cursor knows of no backlog, it only claims those.
+The rest is left to the next fetch, so that they start sooner and the budgets are unlocked sooner.
 
 function escapement.is_configured(p_tenant text)
   returns boolean

@@ -1,7 +1,5 @@
 package io.escapement.assembly;
 
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeoutException;
 import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.kafka.KafkaMode;
@@ -12,7 +10,9 @@ import io.escapement.ledger.wake.WakeUps;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;

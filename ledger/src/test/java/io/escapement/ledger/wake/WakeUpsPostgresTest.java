@@ -231,6 +231,24 @@ class WakeUpsPostgresTest {
   }
 
   @Test
+  void aFetchThatHasAdmittedLeavesTheSearchToTheNextUnlessThereIsABacklog() {
+    String admitAndFetch = "select internal_admit_requests(%d); " + FETCH;
+    String enqueue = "select enqueue('/app', '%s', 'work', 'a', 'acme'); " + XACT;
+    String fresh = "update worker_cursor set stored_at = now() + '1 hour'; ";
+    sql.run(FETCH);
+    db.submit(db.ingest(), request("older").build());
+
+    assertThat(sql.run(fresh + admitAndFetch.formatted(sql.number(enqueue.formatted("a")))))
+        .containsExactly("a");
+    assertThat(sql.run(FETCH)).containsExactly("older");
+
+    db.submit(db.ingest(), request("first").build(), request("second").build());
+    assertThat(sql.run(FETCH.replace("10", "1"))).containsExactly("first");
+    assertThat(sql.run(fresh + admitAndFetch.formatted(sql.number(enqueue.formatted("b")))))
+        .containsExactly("second", "b");
+  }
+
+  @Test
   void budgetsKeysAndLimitsHoldThere() {
     sql.run(
         """

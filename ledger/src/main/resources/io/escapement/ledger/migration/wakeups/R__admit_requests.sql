@@ -25,6 +25,8 @@ begin
   if version() like '%-linux%' then
     v_nothing := set_config('tcp_user_timeout', '5s', true);
   end if;
-  return woken_tasks(coalesce(current_setting('escapement.wake_ups', true), ''));
+  -- A worker's fetch takes them from this setting.
+  return set_config('escapement.admitted',
+    woken_tasks(coalesce(current_setting('escapement.wake_ups', true), ''))::text, true);
 end $$;
 grant execute on function escapement.internal_admit_requests to escapement_dispatcher;

@@ -61,6 +61,9 @@ end $$;
 
 -- The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 -- Workers with the same login, queue and kinds share a cursor, so their names don't matter.
+--
+-- If the transaction has just admitted tasks, and the cursor knows of no backlog, it only claims those.
+-- The rest is left to the next fetch, so that they start sooner and the budgets are unlocked sooner.
 create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
   p_kinds text[]) returns setof escapement.worker_task
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -77,6 +80,10 @@ declare
     -- A restore changes transaction ids.
     where server_start = pg_postmaster_start_time());
   c_rewinds constant boolean := may_rewind(c_last.cursor, clock_timestamp());
+  c_admitted constant bigint[] := case
+    when (c_last.cursor).lanes = '{}' and not (c_last.cursor).stored and not (c_last.cursor).behind
+      and c_last.stored_at > clock_timestamp() - interval '5 seconds'
+    then nullif(nullif(current_setting('escapement.admitted', true), ''), '{}') end;
   v_kinds text[] := p_kinds;
   v_read bigint := entries_read();
   v_cursor claim_cursor;
@@ -93,17 +100,19 @@ begin
   perform set_config('tcp_user_timeout', '30s', true)
   where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
 
-  v_marks := finalize_worker_marks(p_queue, p_kinds, c_last.open_xacts, c_last.next_xact);
-  -- The next fetch reads from the same time on, because this one may skip locked tasks.
-  v_expired := first_expiry(p_queue, p_kinds, case when c_rewinds then '-infinity' else c_last.expired_until end);
-  if v_expired is not null and is_restricted('claim') then
-    v_kinds := kinds_with_right('claim', coalesce(p_kinds, array(select distinct kind from route where queue = p_queue)));
-    v_expired := first_expiry(p_queue, v_kinds, v_expired);
+  if c_admitted is null then
+    v_marks := finalize_worker_marks(p_queue, p_kinds, c_last.open_xacts, c_last.next_xact);
+    -- The next fetch reads from the same time on, because this one may skip locked tasks.
+    v_expired := first_expiry(p_queue, p_kinds, case when c_rewinds then '-infinity' else c_last.expired_until end);
+    if v_expired is not null and is_restricted('claim') then
+      v_kinds := kinds_with_right('claim', coalesce(p_kinds, array(select distinct kind from route where queue = p_queue)));
+      v_expired := first_expiry(p_queue, v_kinds, v_expired);
+    end if;
+    if v_expired is not null then
+      perform internal_reclaim(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired);
+    end if;
+    v_started := (take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started;
   end if;
-  if v_expired is not null then
-    perform internal_reclaim(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired);
-  end if;
-  v_started := (take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started;
   v_read := entries_read() - v_read;
 
   for r in
@@ -115,8 +124,8 @@ begin
             (select date_part('epoch', k.timeout) from kind k where k.name = l.kind))::worker_task as task,
            l.task_id, (c.progress).cursor
     from internal_claim(p_worker, p_worker, p_queue, p_kinds, c_channels, '{}',
-        (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, true,
-        array(select id from unnest(v_started)), p_worker => true) c,
+        (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, c_admitted is null,
+        coalesce(c_admitted, array(select id from unnest(v_started))), p_worker => true) c,
       lateral (select (c.leased).*) l
     where l.task_id is not null or (c.progress).read_until is not null
   loop
@@ -132,6 +141,9 @@ begin
       select from task_limits(array(select t from task t where id = any(v_leased)))));
   end if;
 
+  if c_admitted is not null then
+    return;
+  end if;
   v_cursor.rewind_at := postponed_rewind(v_cursor, v_read, 0);
   -- While nothing happens, fetches write only now and then.
   if c_rewinds and may_rewind(v_cursor, clock_timestamp())
