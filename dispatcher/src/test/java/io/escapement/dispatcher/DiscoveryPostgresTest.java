@@ -60,7 +60,7 @@ class DiscoveryPostgresTest {
             .column(
                 "select concat_ws(' ', id, tenant, channel, to_json(due_at) #>> '{}') from escapement.task where attempt = 0")
             .getFirst()
-            .split(" ");
+            .split(" ", -1);
     hints.admitted(
         List.of(
             new DueTasks.DueTask(
