@@ -608,6 +608,16 @@ constraint intent_source_pkey PRIMARY KEY (event_id, source, intent_id)
 CREATE INDEX intent_source_intent ON escapement.intent_source USING btree (intent_id)
 CREATE UNIQUE INDEX intent_source_pkey ON escapement.intent_source USING btree (event_id, source, intent_id)
 
+table escapement.kafka_mode (
+  one boolean not null default true,
+  kafka boolean not null default true,
+  kafka_added_at timestamp with time zone
+)
+constraint kafka_mode_one_check CHECK (one)
+constraint kafka_mode_pkey PRIMARY KEY (one)
+CREATE UNIQUE INDEX kafka_mode_pkey ON escapement.kafka_mode USING btree (one)
+comment Whether events are written for the relay.
+
 table escapement.key_cursor (
   id bigint not null generated always as identity,
   first_xact bigint not null,
@@ -735,9 +745,7 @@ table escapement.ledger (
   max_tenants integer not null default 10000,
   action_retention interval not null default '30 days'::interval,
   last_format1_task bigint,
-  clock_ahead interval not null default '00:00:00'::interval,
-  kafka boolean not null default true,
-  kafka_added_at timestamp with time zone
+  clock_ahead interval not null default '00:00:00'::interval
 )
 constraint actions_outlive_replays CHECK ((action_retention >= replay_window))
 constraint ledger_default_tenant_bytes_check CHECK ((default_tenant_bytes >= 0))
@@ -1182,7 +1190,7 @@ CREATE UNIQUE INDEX topic_grant_pkey ON escapement.topic_grant USING btree (logi
 comment The logins that may publish only to some topics of a Kafka channel.
 
 table escapement.wake_up (
-  unused boolean
+  last boolean not null
 )
 not permanent
 constraint at_commit TRIGGER DEFERRABLE INITIALLY DEFERRED
@@ -2985,7 +2993,8 @@ view escapement.settings (
            FROM ingest_position))) AS has_decided,
     kafka,
     kafka_added_at
-   FROM ledger;
+   FROM ledger,
+    kafka_mode;
 grant select to escapement_dispatcher
 grant select to escapement_ingest
 grant select to escapement_operator
@@ -3329,10 +3338,8 @@ that a restore changes.
 function escapement.add_wake_up(p_line text, p_short text)
   returns void
   language plpgsql, volatile, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
-  body 00b61c177151a251da2c10ed1a5af168
+  body 8a14f590bb4177d9280a95af66ceb1e3
 comment Adds a wake-up to this transaction. If it has many already, p_short is added instead.
 
 function escapement.admit(p_topics text[], p_topic_ids uuid[], p_partitions integer[], p_expected bigint[], p_next bigint[], p_epochs integer[], p_position integer[], p_offset bigint[], p_refused text[], p_reason text[], p_namespace text[], p_event_id text[], p_tenant text[], p_kind text[], p_subject text[], p_issued bigint[], p_due bigint[], p_expires bigint[], p_max_attempts integer[], p_content_type text[], p_value bytea[], p_envelope bytea[], p_hold text[] DEFAULT NULL::text[], p_traceparent text[] DEFAULT NULL::text[], p_defer boolean DEFAULT false, p_baggage text[] DEFAULT NULL::text[])
@@ -4715,7 +4722,7 @@ function escapement.forget(p_limit integer, p_recent boolean DEFAULT false)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body cfbb0b0ee2ea0c960972c1e3bcc1148a
+  body 0867b92d91bde63491aacad9666cf6d8
 grant execute to escapement_dispatcher
 comment Deletes the intents whose tasks have all ended before the replay window, with all their rows. An
 intent's acceptance and latest issued_at must be another hour older, so that a record that is
@@ -5293,7 +5300,7 @@ function escapement.internal_missing_parts()
   returns SETOF text
   language sql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body afa35f52c23c470d3655344aeb33a6d4
+  body d51fba1047eef426912fd8782c84e391
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment The parts among ingest and the relay that no process runs. The health checks of applications use
@@ -5656,13 +5663,13 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 76beec32917f9581ccf31fb9a8f342e2
+  body 52069fe8380d500180e18a9473786909
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 
-If the transaction has just admitted tasks, and the cursor knows of no backlog, it only claims those.
-The rest is left to the next fetch, so that they start sooner and the budgets are unlocked sooner.
+If the transaction has just admitted requests, it holds the budgets' locks. Then it only claims from
+their tasks and the cursor's lanes, and leaves the rest to the next fetch.
 
 function escapement.is_configured(p_tenant text)
   returns boolean
@@ -5984,7 +5991,7 @@ function escapement.lack_of_kafka(p_feature text)
   returns text
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body c9f2f6a03f8b5e3624df3cf4cd6ca29e
+  body 1bc84e77b6407fe6b8a6d7984184f2c3
 comment Null if the ledger uses Kafka. Otherwise why p_feature is refused, as in the Java class KafkaMode.
 
 function escapement.lane_limits(p_lanes escapement.lane_cursor[])
@@ -6819,7 +6826,7 @@ function escapement.problems()
   set enable_mergejoin=off
   set jit=off
   set search_path=escapement, pg_temp
-  body cc7ee1e26a64ec89b04bd0c77f7589fc
+  body f80e95172ce908f39450b9a4c60b9d3c
 grant execute to escapement_operator
 grant execute to escapement_reader
 comment Current problems, worst first, as "escapement status" and the alerts report them. ACT: work has
@@ -6892,6 +6899,14 @@ function escapement.query_from(p_task bigint, p_channel text)
 comment The earliest time for a query about an uncertain task's last call; null if its channel is not
 queryable. An earlier query, after an operator's redrive or reschedule, could miss an accepted
 call.
+
+function escapement.queue_send_at_commit(p_last boolean)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 012d6b5af773c329f04165a436e9e32a
 
 function escapement.raise_fault(p_subject text, p_fault text)
   returns void
@@ -7827,11 +7842,14 @@ function escapement.send_at_commit()
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 808f24e6ab44a9fdd4086b8b5fe161a7
+  body c7cd0bcac07b95033f5f5689ea721dc0
 comment Sends the wake-ups that nobody has taken. A commit that notifies holds a lock of the whole server
 until it is durable. So for each channel only one transaction does so at a time, and the others
-drop their wake-ups instead of waiting. So do those that a notification could fail: one with a short
-lock_timeout, and one that may yet be prepared for a two-phase commit.
+drop their wake-ups instead of waiting. So does one that may yet be prepared for a two-phase commit,
+and one that would otherwise not wait for a synchronous standby.
+
+A lock_timeout could end the wait for that lock, and fail the commit. It is lifted in a second call,
+which follows all other deferred triggers. That call is nested if the commit is not under way.
 
 function escapement.serves(p_kind text, p_channel text, p_kinds text[], p_channels text[], p_local boolean)
   returns boolean
@@ -7866,7 +7884,7 @@ function escapement.set_kafka(p_enabled boolean, p_slot text)
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 372e34daa86d2a6782b3ba1a03b886d3
+  body 13e094d90465b00ca9d48e32809357b5
 comment Stores whether the ledger uses Kafka, and returns whether that has changed it. "migrate" and "setup"
 call it, with the relay's slot. Kafka can be turned off only while nothing depends on it.
 
@@ -8671,7 +8689,7 @@ function escapement.write_outbox()
   returns trigger
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8bd7bedcd4cb860f11f12a98a129d22a
+  body fc106add6fc3dc7606e8255c9bc0c7bd
 comment The outbox's writer. Hints also become wake-ups. Without Kafka, nothing is stored.
 
 function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])

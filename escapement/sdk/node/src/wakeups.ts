@@ -21,7 +21,7 @@ export class WakeUps {
 
   /** When they ask for a fetch. */
   get fetchAt(): number {
-    return Math.max(this.areDue ? 0 : this.nextDueAt, this.quietUntil);
+    return Math.max(this.areDue || this.admission ? 0 : this.nextDueAt, this.quietUntil);
   }
 
   due(): void {
@@ -34,7 +34,6 @@ export class WakeUps {
       if (!this.admission || BigInt(xact) < this.admission.xact) {
         this.admission = { xact: BigInt(xact), queue };
       }
-      this.due();
     }
   }
 
@@ -48,14 +47,20 @@ export class WakeUps {
     }
   }
 
-  /** Forgets what a fetch that begins now will find. `woken` says whether there was any. */
+  /**
+   * Forgets what a fetch that begins now will find. `woken` says whether there was any. One that
+   * admits requests finds nothing else, so other wake-ups come first.
+   */
   take(): { woken: boolean; admission?: Admission } {
+    const { admission, areDue } = this;
     const reached = this.nextDueAt <= performance.now();
-    const taken = { woken: this.areDue || reached, admission: this.admission };
+    if (admission && !areDue && !reached) {
+      this.admission = undefined;
+      return { woken: true, admission };
+    }
     if (reached) this.nextDueAt = Infinity;
     this.areDue = false;
-    this.admission = undefined;
-    return taken;
+    return { woken: areDue || reached };
   }
 
   foundNothing(): void {

@@ -215,7 +215,8 @@ export class Worker {
       // Where tasks come without a wake-up, as under a rate limit, more are likely to follow.
       const pause = found > 0 && !woken ? MIN_POLL_MS : 2 * this.pause;
       this.pause = Math.min(pause, this.options.pollIntervalMs);
-      this.fetchAt = found === wanted ? now : performance.now() + this.pause;
+      // A fetch that admits does not search, so it replaces no poll.
+      if (!admission) this.fetchAt = found === wanted ? now : performance.now() + this.pause;
     } else if (now >= this.fetchedAt + REPORT_MS) {
       await this.fetch(0);
     }
@@ -324,11 +325,9 @@ export class Worker {
     const { error, snoozeMs, permanent } = attempt.failure ?? {};
     attempt.reportAt = performance.now() + RETRY_MS;
     try {
-      // With a shorter lock_timeout than a second, the commit would send no wake-ups.
       await this.call(
         `set local lock_timeout = '50ms'; select escapement.worker_fail(${literal(attempt.row.token)},` +
-          ` ${literal(error)}, ${literal(interval(snoozeMs))}, ${!permanent});` +
-          " set local lock_timeout = '1s'",
+          ` ${literal(error)}, ${literal(interval(snoozeMs))}, ${!permanent})`,
       );
       this.held.delete(attempt);
     } catch (thrown) {

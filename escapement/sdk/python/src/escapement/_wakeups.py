@@ -45,19 +45,24 @@ class WakeUps(Listener):
         self._is_new = False
 
     def fetch_at(self) -> float:
-        return max(0 if self._are_due else self._next_due_at, self._quiet_until)
+        due_at = 0 if self._are_due or self._admission else self._next_due_at
+        return max(due_at, self._quiet_until)
 
     def take(self) -> tuple[bool, bool, Admission | None]:
         """Forgets what a fetch that begins now will find.
 
-        Returns whether there was any, whether the connection is new, and what to admit.
+        Returns whether there was any, whether the connection is new, and what to admit. A fetch
+        that admits requests finds nothing else, so other wake-ups come first.
         """
         with self._lock:
             reached = self._next_due_at <= time.monotonic()
-            taken = (self._are_due or reached, self._is_new, self._admission)
+            if self._admission and not self._are_due and not reached:
+                admission, self._admission = self._admission, None
+                return True, False, admission
+            taken = (self._are_due or reached, self._is_new, None)
             if reached:
                 self._next_due_at = math.inf
-            self._are_due, self._is_new, self._admission = False, False, None
+            self._are_due = self._is_new = False
         return taken
 
     def found_nothing(self) -> None:
@@ -86,7 +91,6 @@ class WakeUps(Listener):
         if queue := next((one for one in queues if one in self.queues), None):
             if not self._admission or xact < self._admission.xact:
                 self._admission = Admission(xact, queue)
-            self._are_due = True
 
     def _scheduled(self, entries: list[str]) -> None:
         waits = [int(match[1]) for match in map(ENTRY.fullmatch, entries) if match]

@@ -267,7 +267,8 @@ class Worker:
         # Where tasks come without a wake-up, as under a rate limit, more are likely to follow.
         pause = MIN_POLL_SECONDS if found and not woken else 2 * self._pause
         self._pause = min(math.inf if connected else pause, self._poll_interval)
-        self._fetch_at = now if found == wanted else time.monotonic() + self._pause
+        if not admission:  # a fetch that admits does not search, so it replaces no poll
+            self._fetch_at = now if found == wanted else time.monotonic() + self._pause
 
     def _fetch(self, limit: int, *, stop: bool = False, admission: Admission | None = None) -> int:
         found = 0
@@ -325,11 +326,9 @@ class Worker:
         attempt.report_at = time.monotonic() + RETRY_SECONDS
         # A transaction that cancels the task can keep it locked.
         with suppress(psycopg.errors.LockNotAvailable):
-            # With a shorter lock_timeout than a second, the commit would send no wake-ups.
             (row,) = self._ledger.call(
                 "set local lock_timeout = '50ms';"
-                " select state, set_config('lock_timeout', '1s', true)"
-                " from escapement.worker_fail(%s, %s, %s::interval, %s) state",
+                " select escapement.worker_fail(%s, %s, %s::interval, %s) as state",
                 *(attempt.token, error, interval(snooze), retry),
             )
             if row["state"] == "DONE":

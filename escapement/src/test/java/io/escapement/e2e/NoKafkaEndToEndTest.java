@@ -100,7 +100,7 @@ class NoKafkaEndToEndTest {
     assertRefused(
         escapement("printed").call("migrate", "--kafka-enabled=true", "--skip-topics"),
         "wal_level=logical");
-    postgres.execute("printed", "update escapement.ledger set kafka = true");
+    postgres.execute("printed", "update escapement.kafka_mode set kafka = true");
     assertRefused(
         escapement("printed").call("server", "--no-kafka"),
         "kafka.enabled (given by --no-kafka) is false, but the ledger uses Kafka");

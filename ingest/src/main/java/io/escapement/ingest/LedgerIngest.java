@@ -8,7 +8,6 @@ import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.LedgerFigures;
 import io.escapement.ledger.operations.ProgressWatch;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -51,12 +50,7 @@ public final class LedgerIngest implements AutoCloseable {
 
   public void start() {
     jobs.start(this::report);
-    figures =
-        loops.startOn(
-            LedgerJobs.THREAD,
-            Duration.ZERO,
-            "escapement-figures",
-            new LedgerFigures(ledger, () -> true));
+    figures = loops.start("escapement-figures", new LedgerFigures(ledger, () -> true));
   }
 
   /** The status of this process, for the ledger and for monitoring. It has one source to own. */

@@ -30,7 +30,7 @@ final class LedgerJobs implements AutoCloseable {
   private static final String SCHEDULES = "schedules";
   private static final String STORED_COMMANDS = "stored-commands";
   private static final String WATCH = "job-watch";
-  static final String THREAD = "escapement-jobs";
+  private static final String THREAD = "escapement-jobs";
 
   private final IngestLedger ledger;
   private final EnqueuedRequests enqueued;

@@ -272,7 +272,8 @@ public final class TaskFinder {
     long sentNanos = nanoClock.getAsLong();
     boolean search = sweep.isSearchDue(sentNanos);
     // Behind a backlog, a task gains nothing, and a large claim would keep the budgets locked.
-    long admitFrom = backlog.isReady(room, sentNanos) || room.tasks() == 0 ? 0 : requestsFrom;
+    long admitFrom =
+        search || backlog.isReady(room, sentNanos) || room.tasks() == 0 ? 0 : requestsFrom;
     requestsFrom = 0;
     boolean hasWork = admitFrom != 0 || hints.size() > 0 || backlog.isReady(room, sentNanos);
     if (!search && (room.tasks() == 0 || !hasWork)) {

@@ -34,8 +34,8 @@ abstract class WakeUpScenarios extends WorkerProtocolScenarios {
       select pid from pg_stat_activity
       where datname = current_database() and application_name = 'escapement-listener'""";
 
-  /** A transaction with so short a timeout sends no wake-ups. */
-  private static final String SILENTLY = "set local lock_timeout = '900ms';";
+  /** Then no trigger runs at the commit, so the transaction sends no wake-ups. */
+  private static final String SILENTLY = "set constraints all immediate;";
 
   WakeUpScenarios(Library library) {
     super(library, null);

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +36,7 @@ public final class WakeUpSender implements Loop.Body {
   private static final Duration GATHER = Duration.ofMillis(5);
 
   private static final int MAX_WAITING = 100;
-  private static final Committed STOP = new Committed("", false);
+  private static final Duration IDLE = Duration.ofHours(1);
 
   private final WakeUps local;
   private final ConnectionSource connections;
@@ -48,31 +47,29 @@ public final class WakeUpSender implements Loop.Body {
     this.connections = connections;
   }
 
-  /** Never blocks or fails; any thread. */
+  /** Never blocks or fails; any thread. The caller then lets the loop run. */
   public void committed(String lines) {
     waiting.offer(new Committed(lines, local.deliver(lines)));
   }
 
   @Override
   public Duration runOnce() throws InterruptedException {
-    List<Committed> all = new ArrayList<>(List.of(waiting.take()));
-    if (all.getFirst().admittedHere()) {
-      TimeUnit.NANOSECONDS.sleep(GATHER.toNanos());
+    Committed first = waiting.peek();
+    if (first == null) {
+      return IDLE;
+    } else if (first.admittedHere()) {
+      Thread.sleep(GATHER);
     }
+    List<Committed> all = new ArrayList<>();
     waiting.drainTo(all);
     String lines = String.join("", all.stream().map(Committed::lines).toList());
-    if (!lines.isEmpty()) {
-      try (Connection connection = connections.open()) {
-        Sql.execute(connection, SEND, lines);
-      } catch (SQLException | RuntimeException e) {
-        LOG.debug("wake-ups were not sent: {}", Texts.oneLine(e));
-      }
+    try (Connection connection = connections.open()) {
+      Sql.execute(connection, SEND, lines);
+    } catch (SQLException | RuntimeException e) {
+      LOG.debug("wake-ups were not sent: {}", Texts.oneLine(e));
     }
-    return GATHER;
-  }
-
-  @Override
-  public void wakeUp() {
-    waiting.offer(STOP);
+    // Not as the loop's pause, which the next commit would end.
+    Thread.sleep(GATHER);
+    return IDLE;
   }
 }

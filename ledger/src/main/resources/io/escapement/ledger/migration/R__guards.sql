@@ -51,5 +51,5 @@ create or replace function escapement.lack_of_kafka(p_feature text) returns text
 language plpgsql stable set search_path = escapement, pg_temp as $$
 begin
   return (select p_feature || ' needs Kafka, but kafka.enabled is false; to add Kafka, run: escapement migrate --kafka-enabled=true'
-          from ledger where not kafka);
+          from kafka_mode where not kafka);
 end $$;

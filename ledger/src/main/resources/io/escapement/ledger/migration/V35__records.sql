@@ -79,7 +79,7 @@ create table escapement.topic_grant (
 comment on table escapement.topic_grant is 'The logins that may publish only to some topics of a Kafka channel.';
 
 -- See docs/internals/wake-ups.md. Nothing here needs to survive a crash.
-create unlogged table escapement.wake_up (unused boolean);
+create unlogged table escapement.wake_up (last boolean not null);
 comment on table escapement.wake_up is
   'Always empty. A row that is inserted and deleted makes a trigger send wake-ups at the commit.';
 create unlogged sequence escapement.next_wake_up;
@@ -89,7 +89,12 @@ create unlogged sequence escapement.awaited_at;
 comment on sequence escapement.awaited_at is
   'When somebody last waited for the end of a task, in microseconds since 1970.';
 
--- Whether events are written for the relay.
-alter table escapement.ledger add column kafka boolean not null default true,
+-- Not in the table "ledger", which every transaction that has enqueued keeps from being altered.
+create table escapement.kafka_mode (
+  one            boolean primary key default true check (one),
+  kafka          boolean not null default true,
   -- Null unless the ledger has run without Kafka before.
-  add column kafka_added_at timestamptz;
+  kafka_added_at timestamptz
+);
+comment on table escapement.kafka_mode is 'Whether events are written for the relay.';
+insert into escapement.kafka_mode default values;

@@ -120,6 +120,31 @@ class NotificationFaultsPostgresTest {
   }
 
   @Test
+  void aSessionThatBypassesTheSynchronousStandbySendsNothing() throws SQLException {
+    try (Notifications notifications = new Notifications(db)) {
+      sql.run("set synchronous_commit = local");
+      sql.run("begin; " + ENQUEUE);
+      sql.run("commit");
+      assertThat(notifications.take()).as("the control").hasSize(1);
+
+      setStandby("away");
+      try {
+        sql.run("begin; " + ENQUEUE);
+        sql.run("commit");
+      } finally {
+        setStandby("");
+      }
+      assertThat(notifications.take()).isEmpty();
+    }
+  }
+
+  private void setStandby(String name) {
+    sql.run("alter system set synchronous_standby_names = '" + name + "'");
+    sql.run("select pg_reload_conf()");
+    await().until(() -> sql.run("show synchronous_standby_names").contains(name));
+  }
+
+  @Test
   void aListenerRecoversEachTimeSaysSoAndLeavesNoConnection() {
     subscribe(new ProcessWakeUps(db.config()));
     for (int round = 1; round <= 3; round++) {

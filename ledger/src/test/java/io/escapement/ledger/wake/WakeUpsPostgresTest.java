@@ -104,11 +104,24 @@ class WakeUpsPostgresTest {
   }
 
   @Test
-  void aCommitWithAShortLockTimeoutSendsNothing() throws SQLException {
-    sql.run("begin; set local lock_timeout = '100ms'; " + ENQUEUE + "commit");
+  void aLockTimeoutHoldsUntilTheEndOfTheCommitAndNotForTheNotification() throws SQLException {
+    String timeout = "begin; set local lock_timeout = '100ms'; ";
+    assertThat(sql.run(timeout + ENQUEUE + "set constraints all immediate; show lock_timeout"))
+        .containsExactly("100ms");
+    sql.run("commit");
     assertThat(heard.take()).isEmpty();
-    sql.run("begin; set local lock_timeout = '5s'; " + ENQUEUE + "commit");
-    assertThat(heard.take()).hasSize(1);
+
+    sql.run(
+        """
+        create table public.own (n int);
+        create function public.tell() returns trigger language plpgsql as $$
+          begin perform pg_notify('escapement_ends', current_setting('lock_timeout')); return null; end $$;
+        create constraint trigger own after insert on public.own initially deferred
+          for each row execute function public.tell();
+        create or replace function internal_send_wake_ups(p_lines text) returns void language sql
+          as $$ select pg_notify('escapement_requests', current_setting('lock_timeout')) $$""");
+    sql.run(timeout + ENQUEUE + "insert into public.own values (1); commit");
+    assertThat(heard.take()).containsExactly("ends 100ms", "requests 0");
   }
 
   @Test
@@ -231,21 +244,13 @@ class WakeUpsPostgresTest {
   }
 
   @Test
-  void aFetchThatHasAdmittedLeavesTheSearchToTheNextUnlessThereIsABacklog() {
-    String admitAndFetch = "select internal_admit_requests(%d); " + FETCH;
-    String enqueue = "select enqueue('/app', '%s', 'work', 'a', 'acme'); " + XACT;
-    String fresh = "update worker_cursor set stored_at = now() + '1 hour'; ";
-    sql.run(FETCH);
+  void aFetchThatHasLockedTheBudgetsLeavesTheSearchToTheNext() {
     db.submit(db.ingest(), request("older").build());
+    long xact = sql.number("select enqueue('/app', 'new', 'work', 'a', 'acme'); " + XACT);
 
-    assertThat(sql.run(fresh + admitAndFetch.formatted(sql.number(enqueue.formatted("a")))))
-        .containsExactly("a");
+    assertThat(sql.run("select internal_admit_requests(" + xact + "); " + FETCH))
+        .containsExactly("new");
     assertThat(sql.run(FETCH)).containsExactly("older");
-
-    db.submit(db.ingest(), request("first").build(), request("second").build());
-    assertThat(sql.run(FETCH.replace("10", "1"))).containsExactly("first");
-    assertThat(sql.run(fresh + admitAndFetch.formatted(sql.number(enqueue.formatted("b")))))
-        .containsExactly("second", "b");
   }
 
   @Test

@@ -10,6 +10,8 @@ import io.escapement.config.Key;
 import io.escapement.dispatcher.tracing.Tracing;
 import io.escapement.event.RecordJson;
 import io.escapement.ledger.Texts;
+import io.escapement.ledger.loop.Loop;
+import io.escapement.ledger.loop.Loops;
 import io.escapement.tasks.DeclaredKind;
 import io.escapement.tasks.JdbcTasks;
 import io.escapement.tasks.Publisher;
@@ -19,6 +21,7 @@ import io.escapement.tasks.Tasks;
 import io.escapement.tasks.TypedHandler;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,6 +59,7 @@ final class ApplicationTasks implements SmartLifecycle {
   private final SingletonSupplier<JdbcTasks> jdbc;
   private final SingletonSupplier<Tracing> tracing;
 
+  private final Loops loops = new Loops(System::nanoTime);
   private final ApplicationWakeUps wakeUps;
   private final Set<Class<?>> declared = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Map<Class<?>, DeclaredKind<?>> kinds;
@@ -77,7 +81,9 @@ final class ApplicationTasks implements SmartLifecycle {
     this.tracing = SingletonSupplier.of(() -> TracingSettings.of(context));
     this.wakeUps =
         new ApplicationWakeUps(
-            () -> context.getBean(Config.class), () -> database().withAutoCommit());
+            () -> context.getBean(Config.class),
+            () -> database().withAutoCommit(),
+            this::startLoop);
   }
 
   Tasks newTasks() {
@@ -131,6 +137,11 @@ final class ApplicationTasks implements SmartLifecycle {
 
   ApplicationDatabase database() {
     return database.obtain();
+  }
+
+  /** The loops that borrow the application's connections share a thread. */
+  Loop startLoop(String name, Loop.Body body) {
+    return loops.startOn("escapement-application", Duration.ZERO, name, body);
   }
 
   ApplicationWakeUps wakeUps() {

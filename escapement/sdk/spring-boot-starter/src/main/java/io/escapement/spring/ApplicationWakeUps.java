@@ -3,12 +3,12 @@ package io.escapement.spring;
 import io.escapement.config.Config;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.loop.Loop;
-import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.wake.ProcessWakeUps;
 import io.escapement.ledger.wake.WakeUpSender;
 import io.escapement.ledger.wake.WakeUps;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -21,21 +21,27 @@ import org.springframework.util.function.SingletonSupplier;
  */
 final class ApplicationWakeUps {
   /** Holds no entity, unlike the application's own callbacks. */
-  record AfterCommit(WakeUpSender sender, String lines) implements TransactionSynchronization {
+  record AfterCommit(ApplicationWakeUps wakeUps, String lines)
+      implements TransactionSynchronization {
     @Override
     public void afterCommit() {
-      sender.committed(lines);
+      wakeUps.committed(lines);
     }
   }
 
   private final SingletonSupplier<WakeUps> process;
   private final WakeUpSender.ConnectionSource connections;
+  private final BiFunction<String, Loop.Body, Loop> starter;
   private @Nullable WakeUpSender sender;
   private @Nullable Loop sending;
   private @Nullable Runnable stopListening;
   private boolean stopped;
 
-  ApplicationWakeUps(Supplier<Config> config, WakeUpSender.ConnectionSource connections) {
+  ApplicationWakeUps(
+      Supplier<Config> config,
+      WakeUpSender.ConnectionSource connections,
+      BiFunction<String, Loop.Body, Loop> starter) {
+    this.starter = starter;
     this.process = SingletonSupplier.of(() -> new ProcessWakeUps(config.get().directLedger()));
     this.connections = connections;
   }
@@ -48,25 +54,27 @@ final class ApplicationWakeUps {
   /** Runs calls on a connection, and passes their wake-ups on when it has committed. */
   <R> R afterCommitOf(Connection connection, Supplier<R> calls) throws SQLException {
     if (connection.getAutoCommit()) {
-      return Sql.takingWakeUps(lines -> sender().committed(lines), calls);
+      return Sql.takingWakeUps(this::committed, calls);
     } else if (TransactionSynchronizationManager.isSynchronizationActive()) {
       return Sql.takingWakeUps(
           lines ->
               TransactionSynchronizationManager.registerSynchronization(
-                  new AfterCommit(sender(), lines)),
+                  new AfterCommit(this, lines)),
           calls);
     }
     return calls.get();
   }
 
-  private synchronized WakeUpSender sender() {
+  private synchronized void committed(String lines) {
     if (sender == null) {
       sender = new WakeUpSender(ofProcess(), connections);
     }
-    if (sending == null && !stopped) {
-      sending = new Loops(System::nanoTime).start("escapement-wake-ups", sender);
+    sender.committed(lines);
+    if (sending != null) {
+      sending.runSoon();
+    } else if (!stopped) {
+      sending = starter.apply("escapement-wake-ups", sender);
     }
-    return sender;
   }
 
   /** Listens from now on, for callers that wait for results. */

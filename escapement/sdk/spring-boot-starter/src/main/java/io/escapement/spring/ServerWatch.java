@@ -5,7 +5,6 @@ import io.escapement.config.Config;
 import io.escapement.ledger.Connections;
 import io.escapement.ledger.application.MissingParts;
 import io.escapement.ledger.loop.Loop;
-import io.escapement.ledger.loop.Loops;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -83,7 +82,7 @@ final class ServerWatch implements SmartLifecycle {
 
   @Override
   public void start() {
-    loop = new Loops(System::nanoTime).start("escapement-server-watch", this::runOnce);
+    loop = tasks.startLoop("escapement-server-watch", this::runOnce);
   }
 
   @Override

@@ -134,7 +134,7 @@ begin
         select from pg_replication_slots
         where plugin = 'pgoutput' and database = current_database())
         -- After Kafka was added, they wait for the first relay.
-        and not exists (select from ledger l, relayed r where l.kafka_added_at is not null and r.id is null)))
+        and not exists (select from kafka_mode l, relayed r where l.kafka_added_at is not null and r.id is null)))
     returning id
   )
   select greatest((select count(*) from actions), (select count(*) from events),

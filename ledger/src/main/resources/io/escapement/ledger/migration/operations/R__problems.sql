@@ -101,7 +101,7 @@ as $$
       ('relay', 'relay', 'no relay sends receipts, outcomes and hints to Kafka'),
       ('ingest', 'ingest', 'no ingest process reads requests'),
       ('dispatcher', 'dispatch', 'no dispatcher runs tasks')) p(part, command, effect)
-    where (p.part <> 'relay' or (select kafka from ledger))
+    where (p.part <> 'relay' or (select kafka from kafka_mode))
       and not exists (select from running r
                       where r.part = p.part and r.state <> 'WAITING'
                         and (r.part <> 'relay' or r.state = 'LEADER'))
@@ -186,7 +186,7 @@ as $$
     select 13, 'LOOK', 'PROCESS_TROUBLED', format('%s on %s', part, host), l.kafka_added_at,
            format('%s %s on %s was started before Kafka was added, and runs without it', part, pid, host),
            'restart it without kafka.enabled=false'
-    from running, ledger l where started_at < l.kafka_added_at and version <> 'worker'
+    from running, kafka_mode l where started_at < l.kafka_added_at and version <> 'worker'
     union all
     select 14, 'LOOK', * from request_problems()
     union all

@@ -65,7 +65,7 @@ grant execute on function escapement.report_process
 create or replace function escapement.internal_missing_parts() returns setof text
 language sql security definer set search_path = escapement, pg_temp as $$
   select needed from unnest(array['ingest', 'relay']) needed
-  where (needed <> 'relay' or (select kafka from ledger))
+  where (needed <> 'relay' or (select kafka from kafka_mode))
     and not exists (select from processes p
                     where p.part = needed and p.state not in ('SILENT', 'WAITING')
                       -- A standby is about to take over, unless a leader holds the slot and waits.

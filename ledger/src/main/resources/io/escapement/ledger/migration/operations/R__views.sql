@@ -7,7 +7,7 @@ create or replace view escapement.settings as
          exists (select from escapement.kind where key_mode is not null and topics is not null) as publishes,
          (select is_called from escapement.task_id) or exists (select from escapement.ingest_position) as has_decided,
          kafka, kafka_added_at
-  from escapement.ledger;
+  from escapement.ledger, escapement.kafka_mode;
 
 -- Facts about the server and the ledger that every service checks before it starts.
 create or replace view escapement.preconditions as

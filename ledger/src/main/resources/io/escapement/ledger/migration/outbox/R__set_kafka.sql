@@ -5,7 +5,7 @@ language plpgsql set search_path = escapement, pg_temp as $$
 begin
   -- Keeps an ingest process from storing its first position; see advance_positions().
   perform pg_advisory_xact_lock(hashtextextended('escapement: first position', 0));
-  if p_enabled = (select kafka from ledger) then
+  if p_enabled = (select kafka from kafka_mode) then
     return false;
   elsif p_enabled then
     perform raise_fault('Kafka can''t be added',
@@ -25,7 +25,7 @@ begin
     delete from outbox;
     delete from process where part = 'relay';
   end if;
-  update ledger set kafka = p_enabled, kafka_added_at = case when p_enabled then clock_timestamp() end;
+  update kafka_mode set kafka = p_enabled, kafka_added_at = case when p_enabled then clock_timestamp() end;
   perform record_action('set_kafka', 'kafka.enabled', null, case when p_enabled then 'ADDED' else 'TURNED_OFF' end);
   return true;
 end $$;

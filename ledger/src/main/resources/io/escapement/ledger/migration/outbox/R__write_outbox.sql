@@ -7,7 +7,7 @@ begin
   if strpos(new.events, chr(10) || 'D' || chr(9)) > 0 or new.events ^@ ('D' || chr(9)) then
     v_nothing := wake_queues(new.events);
   end if;
-  if (select kafka from ledger) then
+  if (select kafka from kafka_mode) then
     return new;
   end if;
   return null;

@@ -9,12 +9,21 @@
 --   ends TOKEN...
 --     Attempts or tasks of these requests have ended; see end_token(). The token * stands for any.
 
--- Adds a wake-up to this transaction. If it has many already, p_short is added instead.
-create or replace function escapement.add_wake_up(p_line text, p_short text) returns void
+create or replace function escapement.queue_send_at_commit(p_last boolean) returns void
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
-  v_lines text := coalesce(current_setting('escapement.wake_ups', true), '');
   v_row tid;
+begin
+  insert into wake_up values (p_last) returning ctid into v_row;
+  delete from wake_up where ctid = v_row;
+end $$;
+
+-- Adds a wake-up to this transaction. If it has many already, p_short is added instead.
+create or replace function escapement.add_wake_up(p_line text, p_short text) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+declare
+  v_lines text := coalesce(current_setting('escapement.wake_ups', true), '');
+  v_nothing text;
 begin
   if octet_length(v_lines) + octet_length(p_line) > 7900 then
     if strpos(chr(10) || v_lines, chr(10) || p_short || chr(10)) > 0 then
@@ -23,8 +32,7 @@ begin
     p_line := p_short;
   end if;
   if v_lines = '' then
-    insert into wake_up default values returning ctid into v_row;
-    delete from wake_up where ctid = v_row;
+    v_nothing := queue_send_at_commit(false);
   end if;
   v_lines := set_config('escapement.wake_ups', v_lines || p_line || chr(10), true);
 end $$;
@@ -75,36 +83,51 @@ end $$;
 
 -- Sends the wake-ups that nobody has taken. A commit that notifies holds a lock of the whole server
 -- until it is durable. So for each channel only one transaction does so at a time, and the others
--- drop their wake-ups instead of waiting. So do those that a notification could fail: one with a short
--- lock_timeout, and one that may yet be prepared for a two-phase commit.
+-- drop their wake-ups instead of waiting. So does one that may yet be prepared for a two-phase commit,
+-- and one that would otherwise not wait for a synchronous standby.
+--
+-- A lock_timeout could end the wait for that lock, and fail the commit. It is lifted in a second call,
+-- which follows all other deferred triggers. That call is nested if the commit is not under way.
 create or replace function escapement.send_at_commit() returns trigger
 language plpgsql security definer set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
 declare
   c_lines constant text := internal_take_wake_ups();
+  v_lines text[] := '{}';
   v_line text;
   v_tasks bigint[];
   v_nothing text;
 begin
-  if c_lines = '' or current_setting('lock_timeout')::interval between '1 millisecond' and '999 milliseconds'
-     or current_setting('max_prepared_transactions') <> '0' and current_query() !~* '^\s*(commit|end)[\s;]*$' then
+  if c_lines = '' or pg_trigger_depth() > 1
+     or current_setting('max_prepared_transactions') <> '0' and current_query() !~* '^\s*(commit|end)[\s;]*$'
+     or current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') in ('off', 'local') then
     return null;
   end if;
-  begin
-    foreach v_line in array string_to_array(rtrim(c_lines, chr(10)), chr(10)) loop
-      v_tasks := woken_tasks(v_line);
-      if v_tasks <> '{}' then
-        perform from task where id = any(v_tasks) and lease_until is null limit 1;
-        continue when not found; -- this transaction has claimed them too
-      end if;
-      if pg_try_advisory_xact_lock(hashtext('escapement wake-ups'), hashtext(split_part(v_line, ' ', 1))) then
-        v_nothing := internal_send_wake_ups(v_line);
-      end if;
-    end loop;
-  exception when others then
-    raise debug 'escapement: no wake-up is sent: %', sqlerrm;
-  end;
+  foreach v_line in array string_to_array(rtrim(c_lines, chr(10)), chr(10)) loop
+    v_tasks := woken_tasks(v_line);
+    if v_tasks <> '{}' then
+      perform from task where id = any(v_tasks) and lease_until is null limit 1;
+      continue when not found; -- this transaction has claimed them too
+    end if;
+    v_lines := v_lines || v_line;
+  end loop;
+  if v_lines <> '{}' and current_setting('lock_timeout') <> '0' then
+    if not new.last then
+      v_nothing := set_config('escapement.wake_ups', array_to_string(v_lines, chr(10)) || chr(10), true);
+      v_nothing := queue_send_at_commit(true);
+      return null;
+    end if;
+    v_nothing := set_config('lock_timeout', '0', true);
+  end if;
+  foreach v_line in array v_lines loop
+    if pg_try_advisory_xact_lock(hashtext('escapement wake-ups'), hashtext(split_part(v_line, ' ', 1))) then
+      v_nothing := internal_send_wake_ups(v_line);
+    end if;
+  end loop;
+  return null;
+exception when others then
+  raise debug 'escapement: no wake-up is sent: %', sqlerrm;
   return null;
 end $$;
 

@@ -62,8 +62,8 @@ end $$;
 -- The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 -- Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 --
--- If the transaction has just admitted tasks, and the cursor knows of no backlog, it only claims those.
--- The rest is left to the next fetch, so that they start sooner and the budgets are unlocked sooner.
+-- If the transaction has just admitted requests, it holds the budgets' locks. Then it only claims from
+-- their tasks and the cursor's lanes, and leaves the rest to the next fetch.
 create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
   p_kinds text[]) returns setof escapement.worker_task
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -80,10 +80,7 @@ declare
     -- A restore changes transaction ids.
     where server_start = pg_postmaster_start_time());
   c_rewinds constant boolean := may_rewind(c_last.cursor, clock_timestamp());
-  c_admitted constant bigint[] := case
-    when (c_last.cursor).lanes = '{}' and not (c_last.cursor).stored and not (c_last.cursor).behind
-      and c_last.stored_at > clock_timestamp() - interval '5 seconds'
-    then nullif(nullif(current_setting('escapement.admitted', true), ''), '{}') end;
+  c_admitted constant bigint[] := nullif(current_setting('escapement.admitted', true), '');
   v_kinds text[] := p_kinds;
   v_read bigint := entries_read();
   v_cursor claim_cursor;
