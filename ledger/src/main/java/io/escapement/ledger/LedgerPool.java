@@ -36,7 +36,9 @@ final class LedgerPool extends HikariDataSource {
     pool.setDataSource(new Opener(config, role));
     pool.setMaximumPoolSize(config.poolSize());
     pool.setMinimumIdle(1);
-    pool.setIdleTimeout(IDLE_LIMIT.toMillis());
+    if (config.poolSize() > 1) { // HikariCP warns of it otherwise
+      pool.setIdleTimeout(IDLE_LIMIT.toMillis());
+    }
     pool.setConnectionTimeout(config.connectTimeout().toMillis());
     // Fail the start if the first connection fails. HikariCP reads the isolation level from it, and
     // never recovers if that read fails. Setting a level instead would change a pooler's sessions.
