@@ -88,9 +88,9 @@ class WakeUps(Listener):
             self._changed()
 
     def _enqueued(self, xact: int, queues: list[str]) -> None:
-        if queue := next((one for one in queues if one in self.queues), None):
-            if not self._admission or xact < self._admission.xact:
-                self._admission = Admission(xact, queue)
+        queue = next((one for one in queues if one in self.queues), None)
+        if queue and (not self._admission or xact < self._admission.xact):
+            self._admission = Admission(xact, queue)
 
     def _scheduled(self, entries: list[str]) -> None:
         waits = [int(match[1]) for match in map(ENTRY.fullmatch, entries) if match]
