@@ -24,7 +24,7 @@ public final class WakeUpSender implements Loop.Body {
     Connection open() throws SQLException;
   }
 
-  /** Takes the wake-ups. It waits only briefly for another transaction that notifies. */
+  /** Sends the lines in its argument. It waits only briefly for another notifying commit. */
   public static final String SEND =
       "select set_config('lock_timeout', '100ms', true) from escapement.internal_send_wake_ups(?)";
 

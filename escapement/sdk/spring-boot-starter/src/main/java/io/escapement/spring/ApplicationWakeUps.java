@@ -11,6 +11,8 @@ import java.sql.SQLException;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
@@ -28,6 +30,8 @@ final class ApplicationWakeUps {
       wakeUps.committed(lines);
     }
   }
+
+  private static final Logger LOG = LoggerFactory.getLogger(ApplicationWakeUps.class);
 
   private final SingletonSupplier<WakeUps> process;
   private final WakeUpSender.ConnectionSource connections;
@@ -65,7 +69,16 @@ final class ApplicationWakeUps {
     return calls.get();
   }
 
-  private synchronized void committed(String lines) {
+  /** An exception would make the caller think that its transaction has failed. */
+  private void committed(String lines) {
+    try {
+      passOn(lines);
+    } catch (RuntimeException e) {
+      LOG.debug("wake-ups were dropped", e);
+    }
+  }
+
+  private synchronized void passOn(String lines) {
     if (sender == null) {
       sender = new WakeUpSender(ofProcess(), connections);
     }
