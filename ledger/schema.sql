@@ -3372,7 +3372,7 @@ function escapement.admit_fast(p_partitions escapement.batch_partition[], p_requ
   returns boolean
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body f6c5db28eface46f4e4734bdce9987c8
+  body 2f043c1e50c0aaf294a40b9e7dd4279d
 comment Writes the batch. If any request does not qualify for the fast path, it writes nothing and
 returns false.
 
@@ -3392,6 +3392,23 @@ request. The caller has moved the positions.
 Each step takes the verdicts of the step before, and runs with the planner settings of this
 function. "offset 0" keeps a look-up from becoming a join, which may read a whole table that was
 empty when the plan was made.
+
+function escapement.admit_requests(p_xact bigint)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_hashjoin=on
+  set enable_incremental_sort=off
+  set enable_mergejoin=on
+  set jit=off
+  set lock_timeout=5ms
+  set search_path=escapement, pg_temp
+  body 6f54298f23fa13d9c454be655247d6c7
+comment Decides a few requests that were enqueued in the transaction p_xact or later, for a claim in the same
+transaction. write_outbox() keeps their tasks for it.
+
+Call it before anything else in that transaction, and commit soon: other admissions wait for it. It
+leaves the requests to ingest if it would have to wait for a lock, and after any error, which ingest
+then reports.
 
 function escapement.advance_heads(p_keys uuid[], OUT started escapement.task[], OUT busy uuid[])
   returns record
@@ -4087,7 +4104,7 @@ function escapement.decide_chosen(p_requests escapement.enqueued[], p_row_ids ti
   returns integer
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 785b70c6d78d341a7fdd374b460ce50b
+  body 5961f3282c6085138ef636e13c365b0e
 comment Decides locked requests and deletes their rows, whose ctids are p_row_ids. Returns how many it
 has deleted. The others are held, or could not be stored. Those are retried after 10 seconds:
 enqueue() has checked them, so the fault is in the ledger.
@@ -4905,6 +4922,13 @@ function escapement.hint_line(queue text, task bigint, tenant text, slot integer
   language sql, stable, parallel safe
   RETURN concat_ws(chr(9), 'D', escapement.field(queue), task, escapement.field(tenant), slot, due_micros)
 
+function escapement.hint_waiting(p_tasks bigint[])
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e903f9dd4a72af7dca18a4ff287e8fe6
+comment Writes the hints of those tasks that wait for a claim.
+
 function escapement.history(p_source text, p_id text)
   returns TABLE(at timestamp with time zone, event text, task bigint, attempt integer, detail text)
   language plpgsql, stable, parallel unsafe, security definer
@@ -5027,18 +5051,6 @@ comment The accepted requests with a source and id. A kind with the routing PREF
 recipient, and p_source may also be the recipient's namespace. With p_tenant, only that tenant's
 requests are returned.
 
-function escapement.internal_admit_requests(p_xact bigint)
-  returns bigint[]
-  language plpgsql, volatile, parallel unsafe, security definer
-  set lock_timeout=5ms
-  set search_path=escapement, pg_temp
-  body c8c23aef1d74da7800dbb75755a984d9
-grant execute to escapement_dispatcher
-comment Decides a few requests that were enqueued in the transaction p_xact or later, so that the caller can
-claim their tasks in the same transaction. Returns those tasks. Call it before anything else in that
-transaction, and commit soon: other admissions wait for it. It leaves the requests to ingest if it
-would have to wait for a lock, and after any error, which ingest then reports.
-
 function escapement.internal_cancel_undecided(p_kind text, p_tenant text, p_source text, p_id_prefix text, p_key text, p_reason text, p_topic text DEFAULT NULL::text, p_subject text DEFAULT NULL::text)
   returns bigint
   language sql, volatile, parallel unsafe, security definer
@@ -5048,7 +5060,7 @@ grant execute to escapement_operator
 comment The number of undecided requests that match; null matches anything. With a reason, it cancels the
 latest 10,000 of them, and returns how many.
 
-function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room, p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] DEFAULT '{}'::bigint[], p_tenants text[] DEFAULT '{}'::text[], p_since bigint[] DEFAULT '{}'::bigint[], p_ended text[] DEFAULT '{}'::text[], p_worker boolean DEFAULT false)
+function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room, p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] DEFAULT '{}'::bigint[], p_tenants text[] DEFAULT '{}'::text[], p_since bigint[] DEFAULT '{}'::bigint[], p_ended text[] DEFAULT '{}'::text[], p_worker boolean DEFAULT false, p_requests bigint DEFAULT NULL::bigint)
   returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal, backlog escapement.lane_backlog, progress escapement.claim_progress)
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -5059,7 +5071,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 800a0926b8c9093fa89a0257e667d2a4
+  body b52389df5d3d547cf2976f323da729b1
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -5073,7 +5085,8 @@ It reads the lanes of p_cursor, of the tasks p_hinted, and of the tenants p_tena
 which is in microseconds since 1970. With p_search, it also searches for lanes. p_ended are tenants
 with marks that may not be finalized yet. p_external are the channels of p_channels that are not
 transactional. A task that has lost its last lease is refused as SUSPECT. For a p_worker,
-suspects_to_lease() then decides about it.
+suspects_to_lease() then decides about it. With p_requests, it first calls admit_requests(). The tasks
+that this transaction has admitted count as hinted; see write_outbox().
 
 function escapement.internal_claim_next(p_owner text, p_waiter text, p_queue text, p_kinds text[], p_channels text[], p_external text[], p_slots integer[], p_any_slot text[], p_limit integer, p_room_names text[], p_rooms text[], p_tenants text[], p_lane_kinds text[], p_lane_channels text[], p_since bigint[], p_hinted bigint[], p_skip bigint[])
   returns SETOF escapement.claim_answer
@@ -5654,7 +5667,7 @@ function escapement.internal_wake_ingest(p_requests escapement.request[])
 comment Wakes ingest for new requests, and the queues in which a few of them are due. Over all sessions,
 it does so 100 times a second at most, in bursts of five. Beyond that ingest is not idle, and polls.
 
-function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[])
+function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_requests bigint DEFAULT NULL::bigint)
   returns SETOF escapement.worker_task
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_bitmapscan=off
@@ -5663,12 +5676,12 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 52069fe8380d500180e18a9473786909
+  body c9407b75a88c26066f369ec476b3a1c5
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 
-If the transaction has just admitted requests, it holds the budgets' locks. Then it only claims from
+With p_requests, the claim admits requests first, and so locks the budgets. Then it only claims from
 their tasks and the cursor's lanes, and leaves the rest to the next fetch.
 
 function escapement.is_configured(p_tenant text)
@@ -5724,6 +5737,13 @@ function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text
   set search_path=escapement, pg_temp
   body 9bcc90c0b0f751ef896555e22ea1e6a0
 comment Whether the tasks of a tenant, kind and channel are held. A null tenant asks about all tenants.
+
+function escapement.is_held_by_schedule(t escapement.task)
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 3f6fe717574dc8b22252d1a6f4b3e712
+comment Not inlined, or each claim would set up its plan.
 
 function escapement.is_held_open(p_task bigint, p_queue text, p_kind text, p_channel text, p_due timestamp with time zone)
   returns boolean
@@ -6467,6 +6487,14 @@ function escapement.namespace_of(p_request escapement.enqueued)
   set search_path=escapement, pg_temp
   body 2fb20b128b3e07ede3430d51986c6e24
 comment The namespace of an enqueued request's identity.
+
+function escapement.need_no_lanes(f escapement.claim_filter, p_room escapement.claim_room, p_tasks bigint[])
+  returns boolean
+  language plpgsql, stable, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 177a2f81ff335159747248096d7100db
+comment Whether a claim can lease just these tasks, without reading their lanes: all are due for the first
+time and fit into the room, and the ledger has no pause and no limit.
 
 function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
   returns TABLE(row_id tid, xact bigint)
@@ -7842,7 +7870,7 @@ function escapement.send_at_commit()
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c7cd0bcac07b95033f5f5689ea721dc0
+  body 321e093c649d852b203be76fb1e4757c
 comment Sends the wake-ups that nobody has taken. A commit that notifies holds a lock of the whole server
 until it is durable. So for each channel only one transaction does so at a time, and the others
 drop their wake-ups instead of waiting. So does one that may yet be prepared for a two-phase commit,
@@ -7953,6 +7981,13 @@ function escapement.setting_time(p_time interval)
   language sql, immutable, parallel unsafe
   BEGIN ATOMIC SELECT (div(millis.millis, (u.millis_of_unit)::numeric) || u.unit) FROM round((EXTRACT(epoch FROM setting_time.p_time) * (1000)::numeric)) millis(millis), ( VALUES (3600000,'h'::text), (60000,'m'::text), (1000,'s'::text), (1,'ms'::text)) u(millis_of_unit, unit) WHERE ((millis.millis % (u.millis_of_unit)::numeric) = (0)::numeric) ORDER BY u.millis_of_unit DESC LIMIT 1; END
 comment A time as settings and annotations have it, like 10m.
+
+function escapement.settle_enqueued(p_row_ids tid[], p_decisions text[])
+  returns integer
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body e9f5d90e9abda941e236cc4945894633
+comment Deletes the locked requests that are decided, and holds the others. Returns how many it has deleted.
 
 function escapement.setup_application(p_login text, p_password text DEFAULT NULL::text, p_application text DEFAULT NULL::text, p_kinds text[] DEFAULT NULL::text[])
   returns void
@@ -8257,7 +8292,7 @@ comment The limits of some tasks. A task has at most three.
 function escapement.task_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_now timestamp with time zone)
   returns TABLE(obstacle text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND (EXISTS ( SELECT FROM escapement.holding_schedule(task_obstacle.t) holding_schedule(holding_schedule))))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text WHEN (((t).record_due IS NOT NULL) AND ((t).state = 'SCHEDULED'::escapement.task_state) AND (((t).key_hash IS NOT NULL) OR (EXISTS ( SELECT FROM escapement.refused_topic))) AND escapement.record_waits(t)) THEN 'RECORD_WAITS'::text ELSE NULL::text END AS "case"; END
+  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND escapement.is_held_by_schedule(t))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text WHEN (((t).record_due IS NOT NULL) AND ((t).state = 'SCHEDULED'::escapement.task_state) AND (((t).key_hash IS NOT NULL) OR (EXISTS ( SELECT FROM escapement.refused_topic))) AND escapement.record_waits(t)) THEN 'RECORD_WAITS'::text ELSE NULL::text END AS "case"; END
 comment Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), the
 observation that ends or parks it, or RECORD_WAITS. The obstacle is null if it can be leased.
 
@@ -8689,8 +8724,11 @@ function escapement.write_outbox()
   returns trigger
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body fc106add6fc3dc7606e8255c9bc0c7bd
+  body 8c3a1a79f4a1b56426861412c129dd7e
 comment The outbox's writer. Hints also become wake-ups. Without Kafka, nothing is stored.
+
+A transaction that admits and then claims sets escapement.admitted to an empty array. Hints are then
+left out, and their tasks are added to it. internal_claim() writes the hints of those it has not leased.
 
 function escapement.write_receipts(p_partitions escapement.batch_partition[], p_requests escapement.request[], p_verdicts escapement.verdict[])
   returns void

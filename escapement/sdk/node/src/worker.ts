@@ -242,13 +242,13 @@ export class Worker {
     const rank = ([queue]: [string, string[]]) => (queue === admission?.queue ? 0 : 1);
     for (const [queue, kinds] of this.queues.toSorted((one, other) => rank(one) - rank(other))) {
       this.fetchedAt = performance.now();
-      const admit =
+      const [name, last] =
         queue === admission?.queue
-          ? `select escapement.internal_admit_requests(${admission.xact});`
-          : "";
+          ? ["internal_worker_tasks", admission.xact]
+          : ["worker_fetch", stop];
       const rows = await this.call<Fetched>(
-        `${admit} select * from escapement.worker_fetch(${literal(this.name)}, ${literal(queue)},` +
-          ` ${limit - found}, array[${kinds.map(literal).join()}], ${stop})`,
+        `select * from escapement.${name}(${literal(this.name)}, ${literal(queue)},` +
+          ` ${limit - found}, array[${kinds.map(literal).join()}], ${last})`,
       );
       for (const row of rows) {
         const attempt = new Attempt(row, this.fetchedAt);

@@ -30,12 +30,12 @@ QUIET_SECONDS = 10  # between two warnings about the ledger
 MIN_POLL_SECONDS = 0.01
 MAX_STUCK_FACTOR = 3  # replaced threads, as a multiple of the concurrency
 
-ADMIT: Final = "select escapement.internal_admit_requests(%s);"
-FETCH: Final = (
+COLUMNS: Final = (
     "select token, kind, source, event_id, tenant, subject, data, attempt, tries_left,"
     " due_at, idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
-    " from escapement.worker_fetch(%s, %s, %s, %s::text[], %s)"
 )
+FETCH: Final = COLUMNS + " from escapement.worker_fetch(%s, %s, %s, %s::text[], %s)"
+ADMIT: Final = COLUMNS + " from escapement.internal_worker_tasks(%s, %s, %s, %s::text[], %s)"
 
 
 class Worker:
@@ -276,11 +276,11 @@ class Worker:
         xact, admitted = admission or (None, None)
         for name, kinds in sorted(self._queues, key=lambda one: one[0] != admitted):
             self._fetched_at = time.monotonic()
-            arguments = (self._name, name, limit - found, kinds, stop)
+            arguments = (self._name, name, limit - found, kinds)
             for row in (
-                self._ledger.call(ADMIT + FETCH, xact, *arguments)
+                self._ledger.call(ADMIT, *arguments, xact)
                 if name == admitted
-                else self._ledger.call(FETCH, *arguments)
+                else self._ledger.call(FETCH, *arguments, stop)
             ):
                 attempt = Attempt(row, self._fetched_at)
                 with self._lock:

@@ -3,6 +3,7 @@ package io.escapement.dispatcher;
 import io.escapement.dispatcher.discovery.HintSource;
 import io.escapement.dispatcher.discovery.KafkaHints;
 import io.escapement.dispatcher.discovery.TaskFinder.Sizes;
+import io.escapement.dispatcher.discovery.WakeUpHints;
 import io.escapement.dispatcher.execution.ChannelCalls;
 import io.escapement.dispatcher.execution.Completer;
 import io.escapement.dispatcher.execution.Counters;
@@ -27,6 +28,7 @@ import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.ProcessReporter;
+import io.escapement.ledger.wake.ProcessWakeUps;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import java.lang.management.ManagementFactory;
@@ -204,7 +206,10 @@ public final class Dispatcher implements AutoCloseable {
       DispatcherConfig config, Handlers handlers, Channels channels, MeterRegistry registry) {
     LongSupplier nanoClock = System::nanoTime;
     DispatchLedger ledger = new DispatchLedger(config.ledger(), registry);
-    HintSource hints = new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock);
+    HintSource hints =
+        new WakeUpHints(
+            new KafkaHints(config.kafka(), config.topics(), ledger, null, nanoClock),
+            new ProcessWakeUps(config.ledger()));
     return start(config, ledger, handlers, channels, DispatcherOptions.NONE, hints, nanoClock);
   }
 

@@ -8,14 +8,24 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.api.Task;
 import io.escapement.dispatcher.discovery.InProcessHints;
 import io.escapement.dispatcher.discovery.WakeUpHints;
+import io.escapement.ledger.OwnerSession;
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.TestClock;
+import io.escapement.ledger.admission.Decision;
+import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.wake.ProcessWakeUps;
 import io.escapement.ledger.wake.WakeUps;
 import java.nio.file.Path;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,6 +38,33 @@ class DispatcherWakeUpsPostgresTest {
       """
       select setval('escapement.next_wake_up', 1),
         escapement.enqueue('/app', '%s', 'work', 'a', 'acme')""";
+
+  private static final String WITHOUT_HINT =
+      "select count(*) from escapement.outbox where events ^@ 'R' and events !~ '\\nD'";
+
+  private static class Offered implements Prelude {
+    private final String statements;
+    private volatile boolean committed;
+
+    Offered(String statements) {
+      this.statements = statements;
+    }
+
+    @Override
+    public String statements() {
+      return statements;
+    }
+
+    @Override
+    public int bind(PreparedStatement statement) {
+      return 0;
+    }
+
+    @Override
+    public void committed(List<ResultSet> results) throws SQLException {
+      committed = true;
+    }
+  }
 
   @TempDir static Path directory;
 
@@ -93,6 +130,90 @@ class DispatcherWakeUpsPostgresTest {
     awaitDone("first", "own");
   }
 
+  /** An offer can find the dispatcher busy, so it is repeated until one has left no hint. */
+  @Test
+  void aDueRecordIsAdmittedByTheClaimOfItsTask() {
+    IngestLedger ingest = fixture.db.ingest();
+    ingest.announceTo(wakeUps);
+    fixture.db.submit(ingest, request("later").dueAt(Instant.now().plusSeconds(1_800)).build());
+    assertThat(fixture.db.number(WITHOUT_HINT)).as("the control").isZero();
+
+    AtomicInteger sent = new AtomicInteger();
+    await()
+        .until(
+            () -> {
+              assertThat(fixture.db.submit(ingest, request("r" + sent.incrementAndGet()).build()))
+                  .containsExactly(Decision.ACCEPTED);
+              return fixture.db.number(WITHOUT_HINT) > 0;
+            });
+
+    awaitDoneAsTimePasses(1 + sent.get());
+    assertThat(wakeUps.offer(Set.of("work", "unknown"), new Offered("select 1/0; "))).isFalse();
+  }
+
+  @Test
+  void aRecordWaitsForTheBudgetsInIngestAndNotInTheDispatcher() {
+    IngestLedger ingest = fixture.db.ingest();
+    ingest.announceTo(wakeUps);
+    fixture.submit(1, i -> request("timer").dueAt(Instant.now().plusSeconds(7_200)));
+    try (OwnerSession other = new OwnerSession(fixture.db)) {
+      other.run("begin; select from budget for update");
+      var decided =
+          CompletableFuture.supplyAsync(
+              () -> fixture.db.submit(ingest, request("held").build()), Thread.ofPlatform()::start);
+      await()
+          .until(
+              () ->
+                  fixture.db.number(
+                          """
+                          select count(*) from pg_stat_activity
+                          where datname = current_database() and wait_event_type = 'Lock'
+                            and query_start < now() - interval '200 milliseconds'""")
+                      > 0);
+      fixture.db.execute(
+          """
+          update escapement.task set due_at = now() where due_at > now();
+          select escapement.internal_send_wake_ups('tasks default')""");
+      awaitDone("first", "timer");
+      other.run("rollback");
+      assertThat(decided.join()).containsExactly(Decision.ACCEPTED);
+    }
+    awaitDoneAsTimePasses(3);
+  }
+
+  @Test
+  void aRefusedAdmissionIsNoFailureOfTheDispatcher() {
+    Offered refused = new Offered("select 1/0; ");
+    await().until(() -> wakeUps.offer(Set.of("work"), refused));
+    assertThat(refused.committed).isFalse();
+    assertThat(
+            fixture
+                .db
+                .meters()
+                .find("escapement.ledger.call")
+                .tag("call", "internal_repeat_claim")
+                .timer())
+        .isNull();
+  }
+
+  @Test
+  void theTaskOfAnAdmissionWhoseAnswerWasLostRunsOnce() {
+    Offered lost =
+        new Offered(
+            """
+            select set_config('escapement.admitted', '{}', true);
+            select escapement.submit('/app', 'lost', 'acme', 'work', 'x'); """) {
+          @Override
+          public void committed(List<ResultSet> results) throws SQLException {
+            throw new SQLException("the connection is broken", "08006");
+          }
+        };
+    await().until(() -> wakeUps.offer(Set.of("work"), lost));
+
+    awaitDone("first", "lost");
+    assertThat(fixture.db.number("select max(attempt) from escapement.task")).isOne();
+  }
+
   @Test
   void aTaskOfAnotherProcessGetsATimerAndManyTasksASearch() {
     fixture.submit(1, i -> request("later").dueAt(Instant.now().plusSeconds(1_800)));
@@ -111,12 +232,7 @@ class DispatcherWakeUpsPostgresTest {
     } finally {
       fixture.db.execute("alter table escapement.wake_up enable trigger user");
     }
-    await()
-        .until(
-            () -> {
-              clock.advance(Duration.ofMillis(200));
-              return dispatcher.stats().done() == 2;
-            });
+    awaitDoneAsTimePasses(2);
   }
 
   @Test
@@ -137,6 +253,15 @@ class DispatcherWakeUpsPostgresTest {
               return dispatcher.stats().done() == 2;
             });
     assertThat(dispatcher.stats().troubles()).isEmpty();
+  }
+
+  private void awaitDoneAsTimePasses(int tasks) {
+    await()
+        .until(
+            () -> {
+              clock.advance(Duration.ofMillis(200));
+              return dispatcher.stats().done() == tasks;
+            });
   }
 
   private void awaitDone(String... ids) {

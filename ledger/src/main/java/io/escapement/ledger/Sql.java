@@ -124,10 +124,16 @@ public final class Sql {
   }
 
   public <T> List<T> list(Class<T> type, String sql, @Nullable Object... arguments) {
+    return listAfter(null, type, sql, arguments);
+  }
+
+  /** Like {@code list}, and with a prelude in the same transaction. */
+  public <T> List<T> listAfter(
+      @Nullable Prelude first, Class<T> type, String sql, @Nullable Object... arguments) {
     for (int calls = 1; ; calls++) {
       long startNanos = System.nanoTime();
       try {
-        List<T> rows = onConnection(connection -> call(connection, type, sql, arguments));
+        List<T> rows = onConnection(connection -> call(connection, first, type, sql, arguments));
         timers
             .computeIfAbsent(sql, statement -> timer(statement, "ok"))
             .record(System.nanoTime() - startNanos, TimeUnit.NANOSECONDS);
@@ -145,20 +151,33 @@ public final class Sql {
   }
 
   private <T> List<T> call(
-      Connection connection, Class<T> type, String sql, @Nullable Object[] arguments)
+      Connection connection,
+      @Nullable Prelude first,
+      Class<T> type,
+      String sql,
+      @Nullable Object[] arguments)
       throws SQLException {
     boolean takes = WAKE_UPS.isBound();
     String call = takes ? sql + TAKE_WAKE_UPS : sql;
     try (PreparedStatement statement =
         connection.prepareStatement(
-            TransactionSettings.READ_COMMITTED + settings + call + commit)) {
+            TransactionSettings.READ_COMMITTED
+                + (first == null ? "" : first.statements())
+                + settings
+                + call
+                + commit)) {
       if (Arrays.stream(arguments).anyMatch(one -> one == null || one instanceof Duration)) {
         // For a server-side prepared statement with untyped arguments, the driver sends the
         // statement separately from those before it. That would be a second round trip.
         statement.unwrap(PGStatement.class).setPrepareThreshold(0);
       }
-      return rows(statement, type, takes, arguments);
+      return rows(statement, first, type, takes, arguments);
     }
+  }
+
+  /** The statement that sets this pool's role and timeouts, and then a select list. */
+  public String settingsAnd(String more) {
+    return pool == null ? "select " + more + "; " : pool.transactions().of(pool.role(), more);
   }
 
   /**
@@ -262,7 +281,7 @@ public final class Sql {
     boolean takes = WAKE_UPS.isBound();
     try (PreparedStatement statement =
         connection.prepareStatement(takes ? sql + TAKE_WAKE_UPS : sql)) {
-      return rows(statement, type, takes, arguments);
+      return rows(statement, null, type, takes, arguments);
     }
   }
 
@@ -271,7 +290,7 @@ public final class Sql {
       Logger log, Connection connection, Class<T> type, String sql, @Nullable Object... arguments)
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
-      List<T> rows = rows(statement, type, false, arguments);
+      List<T> rows = rows(statement, null, type, false, arguments);
       for (SQLWarning one = statement.getWarnings(); one != null; one = one.getNextWarning()) {
         log.warn("{}", one.getMessage());
       }
@@ -281,13 +300,12 @@ public final class Sql {
 
   private static <T> List<T> rows(
       PreparedStatement statement,
+      @Nullable Prelude first,
       Class<T> type,
       boolean takesWakeUps,
       @Nullable Object[] arguments)
       throws SQLException {
-    for (int i = 0; i < arguments.length; i++) {
-      bind(statement, i + 1, arguments[i]);
-    }
+    bindAll(statement, first == null ? 0 : first.bind(statement), arguments);
     // They are closed with the statement.
     List<ResultSet> results = new ArrayList<>();
     for (boolean query = statement.execute();
@@ -304,7 +322,14 @@ public final class Sql {
         WAKE_UPS.get().accept(lines);
       }
     }
-    ResultSet rows = results.isEmpty() ? null : results.getLast();
+    if (first != null) {
+      first.committed(results);
+    }
+    return read(type, results.isEmpty() ? null : results.getLast());
+  }
+
+  /** Converts the rows of a result. */
+  public static <T> List<T> read(Class<T> type, @Nullable ResultSet rows) throws SQLException {
     RowMapper<T> mapper = RowMapper.of(type);
     List<T> values = new ArrayList<>();
     while (rows != null && rows.next()) {
@@ -317,9 +342,7 @@ public final class Sql {
   public static void execute(
       Connection connection, String statements, @Nullable Object... arguments) throws SQLException {
     try (PreparedStatement prepared = connection.prepareStatement(statements)) {
-      for (int i = 0; i < arguments.length; i++) {
-        bind(prepared, i + 1, arguments[i]);
-      }
+      bindAll(prepared, 0, arguments);
       prepared.execute();
     }
   }
@@ -362,6 +385,15 @@ public final class Sql {
   public static String functionIn(String sql) {
     Matcher called = FUNCTION.matcher(sql);
     return called.find() ? called.group(1) : sql;
+  }
+
+  /** Binds the parameters after the first {@code bound} ones; returns how many are bound then. */
+  public static int bindAll(PreparedStatement statement, int bound, @Nullable Object[] arguments)
+      throws SQLException {
+    for (int i = 0; i < arguments.length; i++) {
+      bind(statement, bound + i + 1, arguments[i]);
+    }
+    return bound + arguments.length;
   }
 
   private static void bind(PreparedStatement statement, int index, @Nullable Object argument)

@@ -72,6 +72,12 @@ public record TransactionSettings(Map<String, Long> limits, boolean pooled, Stri
     return "select set_config('role', '%s', true), %s; ".formatted(role.sqlName(), timeouts());
   }
 
+  /** The same statement, with a select list that comes last. */
+  String of(Role role, String more) {
+    return "select set_config('role', '%s', true), %s, %s; "
+        .formatted(role.sqlName(), timeouts(), more);
+  }
+
   private static String set(String name, long millis) {
     return "set_config('" + name + "', '" + millis + "', true)";
   }

@@ -44,7 +44,6 @@ class RolesPostgresTest {
           entry("admit", Set.of(INGEST)),
           entry("internal_take_wake_ups", Set.of(INGEST, DISPATCHER, OPERATOR)),
           entry("internal_send_wake_ups", Set.of(INGEST, DISPATCHER, OPERATOR)),
-          entry("internal_admit_requests", Set.of(DISPATCHER)),
           entry("internal_poll_result", Set.of(OPERATOR)),
           entry("due_task", Set.of(INGEST)),
           entry("define_schedule", Set.of(OPERATOR)),

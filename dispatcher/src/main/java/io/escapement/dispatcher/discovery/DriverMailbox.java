@@ -1,6 +1,7 @@
 package io.escapement.dispatcher.discovery;
 
 import io.escapement.ledger.DueTasks.DueTask;
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.dispatch.ClaimedTask;
 import io.escapement.ledger.dispatch.Horizon;
 import java.time.Duration;
@@ -72,6 +73,16 @@ public final class DriverMailbox {
     if (messages.size() < MAX_MESSAGES_PER_TURN) {
       messages.add(() -> finder.requested(transaction, own));
     }
+  }
+
+  /** As {@code WakeUps.offer}. Unlike the other messages, it blocks. */
+  boolean offer(Set<String> kinds, Prelude admission) {
+    if (!finder.serves(kinds) || messages.size() >= MAX_MESSAGES_PER_TURN) {
+      return false;
+    }
+    AdmissionOffer offer = new AdmissionOffer(admission);
+    messages.add(() -> finder.offered(offer));
+    return offer.await();
   }
 
   /** Tasks have new due times, and no hints. */

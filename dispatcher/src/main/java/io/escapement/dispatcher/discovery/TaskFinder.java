@@ -1,5 +1,6 @@
 package io.escapement.dispatcher.discovery;
 
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.dispatch.ClaimAnswer;
 import io.escapement.ledger.dispatch.ClaimRoom;
 import io.escapement.ledger.dispatch.ClaimedTask;
@@ -12,6 +13,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -71,6 +73,12 @@ public final class TaskFinder {
   /** The first transaction whose requests the next claim admits; 0 for none. */
   private long requestsFrom;
 
+  /** For the next claim. */
+  private @Nullable AdmissionOffer offer;
+
+  /** The kinds that have had tasks in this queue. Ingest's thread reads them. */
+  private final Set<String> claimedKinds = ConcurrentHashMap.newKeySet();
+
   /** When the last turn began. What was due by then and is not claimed waits for room. */
   private long turnNanos;
 
@@ -107,6 +115,7 @@ public final class TaskFinder {
   /** Whether no task is known to be due, and no search is. */
   public boolean isEmpty() {
     return requestsFrom == 0
+        && offer == null
         && hints.size() == 0
         && backlog.size() == 0
         && !sweep.isSearchDue(turnNanos);
@@ -143,6 +152,24 @@ public final class TaskFinder {
     boolean mine = own || slots.contains(Math.floorMod(transaction, ALL_SLOTS.size()));
     if (mine && transaction > 0 && settings.discovery() instanceof Discovery.Wheel) {
       requestsFrom = requestsFrom == 0 ? transaction : Math.min(requestsFrom, transaction);
+    }
+  }
+
+  /** Whether a claim is likely to get the tasks of these kinds; any thread. */
+  boolean serves(Set<String> kinds) {
+    return settings.discovery() instanceof Discovery.Wheel && claimedKinds.containsAll(kinds);
+  }
+
+  void offered(AdmissionOffer next) {
+    endOffer();
+    offer = next;
+  }
+
+  /** Lets ingest go on. Call it after each turn, whether or not it has made a claim. */
+  public void endOffer() {
+    if (offer != null) {
+      offer.end();
+      offer = null;
     }
   }
 
@@ -272,10 +299,16 @@ public final class TaskFinder {
     long sentNanos = nanoClock.getAsLong();
     boolean search = sweep.isSearchDue(sentNanos);
     // Behind a backlog, a task gains nothing, and a large claim would keep the budgets locked.
-    long admitFrom =
-        search || backlog.isReady(room, sentNanos) || room.tasks() == 0 ? 0 : requestsFrom;
+    boolean behind = backlog.isReady(room, sentNanos);
+    boolean admits = !search && !behind && room.tasks() > 0;
+    long admitFrom = admits ? requestsFrom : 0;
     requestsFrom = 0;
-    boolean hasWork = admitFrom != 0 || hints.size() > 0 || backlog.isReady(room, sentNanos);
+    // Not both, which would break the order of locks.
+    Prelude admission = admits && admitFrom == 0 && offer != null ? offer.take() : null;
+    if (admission == null) {
+      endOffer();
+    }
+    boolean hasWork = admitFrom != 0 || admission != null || hints.size() > 0 || behind;
     if (!search && (room.tasks() == 0 || !hasWork)) {
       return false;
     }
@@ -292,7 +325,8 @@ public final class TaskFinder {
             batch.hints().stream().map(Hint::task).toList(),
             batch.tenants(),
             backlog.takeEnded(),
-            admitFrom);
+            admitFrom,
+            admission);
     NextClaim.Result result;
     try {
       result = call.apply(next);
@@ -314,6 +348,7 @@ public final class TaskFinder {
     for (ClaimAnswer answer : result.answers()) {
       if (answer instanceof ClaimAnswer.Claimed claimed) {
         hints.claimed(claimed.lease());
+        claimedKinds.add(claimed.lease().kind());
       } else if (answer instanceof ClaimAnswer.NotVisible early) {
         unseen.add(early.task());
       }

@@ -1,5 +1,6 @@
 package io.escapement.dispatcher.discovery;
 
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.wake.WakeUp;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +26,7 @@ public final class WakeUpHints implements HintSource {
   private final HintSource other;
   private final WakeUps wakeUps;
   private final Map<String, DriverMailbox> drivers = new ConcurrentHashMap<>();
-  private @Nullable Runnable unsubscribe;
+  private List<Runnable> subscriptions = List.of();
 
   public WakeUpHints(HintSource other, WakeUps wakeUps) {
     this.other = other;
@@ -36,9 +38,13 @@ public final class WakeUpHints implements HintSource {
     driver.searchAtLeastEvery(this::searchInterval);
     other.serve(queue, driver, loops);
     drivers.put(queue, driver);
-    if (unsubscribe == null) {
-      unsubscribe = wakeUps.subscribe(this::receive);
+    if (subscriptions.isEmpty()) {
+      subscriptions = List.of(wakeUps.subscribe(this::receive), wakeUps.takeOffers(this::offer));
     }
+  }
+
+  private boolean offer(Set<String> kinds, Prelude admission) {
+    return drivers.values().stream().anyMatch(driver -> driver.offer(kinds, admission));
   }
 
   private @Nullable Duration searchInterval() {
@@ -103,9 +109,7 @@ public final class WakeUpHints implements HintSource {
 
   @Override
   public synchronized void close() {
-    if (unsubscribe != null) {
-      unsubscribe.run();
-    }
+    subscriptions.forEach(Runnable::run);
     other.close();
   }
 }

@@ -164,6 +164,7 @@ public final class QueueDriver {
       finder.runOnce();
       busy |= !stopping && shared.throttle().inTurn(() -> claimSuspects() || claim());
     } finally {
+      finder.endOffer();
       if (wasFull && !fullClaim) {
         shared.pool().startWaiting();
       }

@@ -54,6 +54,7 @@ public final class IngestLedger extends Ledger {
 
   private static final String ADMIT = "escapement.admit(" + AdmitParameters.SQL + ", p_defer => ";
 
+  private final ClaimedAdmission claimed = new ClaimedAdmission(sql);
   private volatile @Nullable WakeUps wakeUps;
   private volatile Runnable onRecords = () -> {};
 
@@ -80,13 +81,12 @@ public final class IngestLedger extends Ledger {
 
   /** With {@code defer}, late requests wait until the caller releases them: {@link #catchUp}. */
   public Admission admit(AdmissionBatch batch, boolean defer) {
+    String call = "select decision, reason from " + ADMIT + defer + ")";
+    Object[] arguments = AdmitParameters.arguments(batch);
     List<Row> rows =
-        announcing(
-            () ->
-                sql.list(
-                    Row.class,
-                    "select decision, reason from " + ADMIT + defer + ")",
-                    AdmitParameters.arguments(batch)));
+        wakeUps()
+            .flatMap(process -> claimed.offer(process, batch, Row.class, call, arguments))
+            .orElseGet(() -> announcing(() -> sql.list(Row.class, call, arguments)));
     onRecords.run();
     if (!rows.isEmpty() && rows.get(0).decision().equals(FENCED)) {
       List<PartitionKey> fenced = new ArrayList<>();
@@ -103,7 +103,10 @@ public final class IngestLedger extends Ledger {
     return decided(batch, rows);
   }
 
-  /** From now on, admissions send their wake-ups after their commits, and first to this process. */
+  /**
+   * From now on, admissions send their wake-ups after their commits, and first to this process.
+   * Small ones are offered to its dispatchers.
+   */
   public void announceTo(WakeUps process) {
     wakeUps = process;
   }

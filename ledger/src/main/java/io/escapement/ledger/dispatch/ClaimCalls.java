@@ -1,6 +1,7 @@
 package io.escapement.ledger.dispatch;
 
 import io.escapement.ledger.LedgerException;
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.RequestAttribute;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TaskState;
@@ -15,8 +16,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The calls that lease tasks to a worker. */
 public final class ClaimCalls {
@@ -41,6 +45,11 @@ public final class ClaimCalls {
       @Nullable Refusal refusal,
       NextClaim.@Nullable Backlog backlog,
       NextClaim.@Nullable Progress progress) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClaimCalls.class);
+
+  /** SQLSTATEs of a lock timeout, a conflict, and a missing right. */
+  private static final Pattern ROLLED_BACK = Pattern.compile("55P03|40...|42...");
 
   /** The components of a {@link ClaimedTask}, from a column {@code leased}. */
   private static final String LEASE =
@@ -69,7 +78,7 @@ public final class ClaimCalls {
       """
       select %s, %s, (progress).cursor::text, %s
       from escapement.internal_claim(?, ?, ?, ?, ?, ?, (?, ?, ?, ?, ?, ?, null, null)::escapement.claim_room,
-        ?::text::escapement.claim_cursor, ?, ?::int8[] || escapement.internal_admit_requests(nullif(?, 0)), ?, ?, ?)"""
+        ?::text::escapement.claim_cursor, ?, ?, ?, ?, ?, p_requests => nullif(?, 0))"""
           .formatted(
               TASK_ROW,
               attributes("backlog", "tenant kind channel limit_scope wait_micros"),
@@ -124,9 +133,25 @@ public final class ClaimCalls {
 
   /** Lets the ledger choose and claim tasks. The owner and the waiter are as in {@code claim}. */
   public NextClaim.Result claimNext(String owner, String waiter, NextClaim next) {
+    if (next.admission() != null) {
+      try {
+        return claimNext(owner, waiter, next, next.admission());
+      } catch (LedgerException e) {
+        if (!e.blamesContent() && !ROLLED_BACK.matcher(String.valueOf(e.sqlState())).matches()) {
+          throw e; // it may be committed
+        }
+        LOG.debug("the admission is left to ingest", e);
+      }
+    }
+    return claimNext(owner, waiter, next, null);
+  }
+
+  private NextClaim.Result claimNext(
+      String owner, String waiter, NextClaim next, @Nullable Prelude first) {
     ClaimRoom room = next.room();
     List<ClaimRow> rows =
-        sql.list(
+        sql.listAfter(
+            first,
             ClaimRow.class,
             CLAIM_NEXT,
             storable(owner),
@@ -144,10 +169,10 @@ public final class ClaimCalls {
             next.cursor(),
             next.search(),
             Sql.array("int8", next.hinted()),
-            next.requestsFrom(),
             Sql.array("text", next.tenants().keySet()),
             Sql.array("int8", next.tenants().values().stream().map(ClaimCalls::micros).toList()),
-            Sql.array("text", next.ended()));
+            Sql.array("text", next.ended()),
+            next.requestsFrom());
     NextClaim.Progress progress = Objects.requireNonNull(rows.removeLast().progress());
     List<ClaimAnswer> answers = new ArrayList<>();
     List<NextClaim.Backlog> backlog = new ArrayList<>();

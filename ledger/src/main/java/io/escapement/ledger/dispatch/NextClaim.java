@@ -1,5 +1,6 @@
 package io.escapement.ledger.dispatch;
 
+import io.escapement.ledger.Prelude;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param ended tenants whose tasks have ended, so that their limits may have room
  * @param requestsFrom unless it is 0, the claim first admits a few requests that this transaction
  *     or a later one has enqueued, and reads the lanes of their tasks
+ * @param admission of records, to run first. If that fails, the claim is made without it
  */
 public record NextClaim(
     String queue,
@@ -28,7 +30,8 @@ public record NextClaim(
     Collection<Long> hinted,
     Map<String, Instant> tenants,
     Collection<String> ended,
-    long requestsFrom) {
+    long requestsFrom,
+    @Nullable Prelude admission) {
 
   /** A claim that admits nothing. */
   public NextClaim(
@@ -40,7 +43,7 @@ public record NextClaim(
       Collection<Long> hinted,
       Map<String, Instant> tenants,
       Collection<String> ended) {
-    this(queue, work, room, cursor, search, hinted, tenants, ended, 0);
+    this(queue, work, room, cursor, search, hinted, tenants, ended, 0, null);
   }
 
   /** What the ledger has done. */

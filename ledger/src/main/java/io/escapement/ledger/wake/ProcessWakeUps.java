@@ -1,12 +1,14 @@
 package io.escapement.ledger.wake;
 
 import io.escapement.ledger.LedgerConfig;
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.loop.Loop;
 import io.escapement.ledger.loop.Loops;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,7 @@ public final class ProcessWakeUps implements WakeUps {
   private final LedgerConfig direct;
   private final Duration heartbeat;
   private final List<BiPredicate<String, Boolean>> receivers = new CopyOnWriteArrayList<>();
+  private final List<BiPredicate<Set<String>, Prelude>> dispatchers = new CopyOnWriteArrayList<>();
 
   /** The latest lines of this process, which come back as notifications. */
   private final SequencedSet<String> echoes = new LinkedHashSet<>();
@@ -94,6 +97,17 @@ public final class ProcessWakeUps implements WakeUps {
       admits |= receiver.test(line, own);
     }
     return admits;
+  }
+
+  @Override
+  public Runnable takeOffers(BiPredicate<Set<String>, Prelude> dispatcher) {
+    dispatchers.add(dispatcher);
+    return () -> dispatchers.remove(dispatcher);
+  }
+
+  @Override
+  public boolean offer(Set<String> kinds, Prelude admission) {
+    return dispatchers.stream().anyMatch(dispatcher -> dispatcher.test(kinds, admission));
   }
 
   @Override

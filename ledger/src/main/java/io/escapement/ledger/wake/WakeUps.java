@@ -1,5 +1,7 @@
 package io.escapement.ledger.wake;
 
+import io.escapement.ledger.Prelude;
+import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
@@ -7,7 +9,7 @@ import java.util.function.BiPredicate;
  * or forged. Thread-safe.
  *
  * <p>An application shares it with the class loader of its embedded server, so it has only the
- * JDK's types.
+ * JDK's types and {@link Prelude}.
  */
 public interface WakeUps {
   /**
@@ -24,6 +26,17 @@ public interface WakeUps {
    * @return whether a receiver will admit its requests at once
    */
   boolean deliver(String lines);
+
+  /** Passes the arguments of {@link #offer} to a dispatcher, until the result is run. */
+  Runnable takeOffers(BiPredicate<Set<String>, Prelude> dispatcher);
+
+  /**
+   * Asks this process's dispatchers to run an admission in the transaction of a claim.
+   *
+   * @param kinds those of its requests
+   * @return whether one has tried. That transaction has ended by then
+   */
+  boolean offer(Set<String> kinds, Prelude admission);
 
   /** Whether the wake-ups of other processes arrive. */
   boolean isListening();

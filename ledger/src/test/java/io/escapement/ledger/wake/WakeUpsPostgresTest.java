@@ -12,7 +12,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,7 +24,6 @@ class WakeUpsPostgresTest {
   private static final String ENQUEUE =
       IDLE + "select enqueue('/app', random()::text, 'work', 'a', 'acme'); ";
   private static final String XACT = "select pg_current_xact_id()";
-  private static final String FETCH = "select event_id from worker_fetch('w', 'default', 10)";
 
   @RegisterExtension private final TestLedger db = TestLedger.reused();
   private OwnerSession sql;
@@ -163,30 +161,23 @@ class WakeUpsPostgresTest {
   void ingestTellsItsProcessAfterTheCommitAndThenTheOthers() throws SQLException {
     List<String> told = new ArrayList<>();
     IngestLedger ingest = db.ingest();
-    ingest.announceTo(
-        new WakeUps() {
-          @Override
-          public Runnable subscribe(BiPredicate<String, Boolean> receiver) {
-            throw new UnsupportedOperationException();
-          }
-
-          @Override
-          public boolean deliver(String lines) {
-            assertThat(db.number("select count(*) from escapement.task"))
-                .isEqualTo(told.size() + 1);
-            told.add(lines.strip());
-            return false;
-          }
-
-          @Override
-          public boolean isListening() {
-            return false;
-          }
-        });
+    WakeUps process = new ProcessWakeUps(db.config());
+    Runnable unsubscribe =
+        process.subscribe(
+            (line, own) -> {
+              if (own) {
+                assertThat(db.number("select count(*) from escapement.task"))
+                    .isEqualTo(told.size() + 1);
+                told.add(line);
+              }
+              return false;
+            });
+    ingest.announceTo(process);
 
     db.submit(ingest, request("a").build());
     sql.run(ENQUEUE);
     ingest.decideEnqueued(null, false, 10);
+    unsubscribe.run();
 
     assertThat(told)
         .isEqualTo(
@@ -229,71 +220,6 @@ class WakeUpsPostgresTest {
         insert into outbox (events)
         select hint_line('default', n, 'acme', 1, 1) from generate_series(1, 3000) n""");
     assertThat(heard.take()).containsExactly("tasks default");
-  }
-
-  @Test
-  void oneTransactionAdmitsAndClaimsAndWakesNobodyForThat() throws SQLException {
-    long xact = sql.number(ENQUEUE + XACT);
-    assertThat(sql.run(FETCH)).as("the control").isEmpty();
-    heard.take();
-
-    assertThat(sql.run("select internal_admit_requests(" + xact + "); " + FETCH)).hasSize(1);
-
-    assertThat(heard.take()).isEmpty();
-    assertThat(db.events()).as("the receipt and the hint").hasSize(2);
-  }
-
-  @Test
-  void aFetchThatHasLockedTheBudgetsLeavesTheSearchToTheNext() {
-    db.submit(db.ingest(), request("older").build());
-    long xact = sql.number("select enqueue('/app', 'new', 'work', 'a', 'acme'); " + XACT);
-
-    assertThat(sql.run("select internal_admit_requests(" + xact + "); " + FETCH))
-        .containsExactly("new");
-    assertThat(sql.run(FETCH)).containsExactly("older");
-  }
-
-  @Test
-  void budgetsKeysAndLimitsHoldThere() {
-    sql.run(
-        """
-        select set_tenant('small', 1), define_kind('ordered'), define_kind('limited');
-        select set_key_mode('ordered', 'ORDERED'), set_dispatch_limit('kind', 'limited', 1)""");
-    for (String kindAndTenant : List.of("work small", "ordered acme", "limited acme")) {
-      String[] names = kindAndTenant.split(" ", -1);
-      long xact =
-          sql.number(
-              """
-              select enqueue_all('/app', '{%1$s-1,%1$s-2}', '%1$s', '{a,b}', '%2$s', p_subjects => '{k,k}');
-              %3$s"""
-                  .formatted(names[0], names[1], XACT));
-      assertThat(
-              sql.run(
-                  """
-                  select (leased).event_id
-                  from internal_claim('w', 'w', 'default', '{%s}', '{local}', '{}',
-                    (10, null, null, null, null, null, null, null), null, false, internal_admit_requests(%d))
-                  where (leased).task_id is not null"""
-                      .formatted(names[0], xact)))
-          .containsExactly(names[0] + "-1");
-    }
-    assertThat(db.column("select event_id from escapement.enqueued where waiting"))
-        .containsExactly("work-2");
-    assertThat(db.column("select 1 from escapement.audit()")).isEmpty();
-  }
-
-  @Test
-  void aClaimLeavesTheRequestsToIngestInsteadOfWaitingForTheBudgets() {
-    sql.run(ENQUEUE + "select decide_enqueued(null, false, 10)");
-    String admit =
-        "select cardinality(internal_admit_requests(%d))".formatted(sql.number(ENQUEUE + XACT));
-    try (OwnerSession other = new OwnerSession(db)) {
-      other.run("begin; select from budget for update");
-      assertThat(sql.number(admit)).isZero();
-      other.run("rollback");
-    }
-    assertThat(db.number("select count(*) from escapement.enqueued")).isOne();
-    assertThat(sql.number(admit)).isOne();
   }
 
   @Test

@@ -49,6 +49,12 @@ select decide_enqueued(null, true, 6)
 select set_tenant('full', 3) -- budget
 select decide_enqueued(null, true, 6)
 
+-- Claims that admit
+select enqueue('/s', 'a', 'work', 'x', 'acme')
+select internal_worker_tasks('w', 'default', 2, '{work}', pg_current_xact_id()::text::bigint)
+select enqueue('/s', 'b', 'ordered', 'x', 'acme', p_subject => 'anna'), enqueue('/s', 'c', 'work', 'x', 'full')
+select internal_worker_tasks('w', 'default', 2, '{work}', pg_current_xact_id()::text::bigint)
+
 -- Submitting, and applying deltas
 select fold() -- timer_count
 select submit('/s', k, 'acme', k, 'x', 'anna') from unnest('{work,note,ordered,latest,unknown}'::text[]) k

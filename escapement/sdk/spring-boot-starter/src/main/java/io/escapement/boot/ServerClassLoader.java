@@ -42,7 +42,7 @@ final class ServerClassLoader extends ClassLoader {
       Pattern.compile(
           "(org.slf4j|io.micrometer)\\..*|org.apache.kafka.common.security.\\w+.(AuthenticateCallbackHandler"
               + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)"
-              + "|io.escapement.ledger.wake.WakeUps");
+              + "|io.escapement.ledger.(wake.WakeUps|Prelude)");
 
   /** One per JVM. The JDBC driver registers itself, so a loader is never garbage-collected. */
   private static @Nullable ServerClassLoader instance;

@@ -128,6 +128,7 @@ begin
     return false;
   end if;
   foreach p in array p_partitions loop
+    continue when p.topic_id is null;
     perform from ingest_position
     where topic_id = p.topic_id and partition = p.partition and position = p.next_offset and held_since is not null;
     if found then

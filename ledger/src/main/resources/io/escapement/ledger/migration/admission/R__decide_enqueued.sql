@@ -9,6 +9,21 @@ begin
     and (not e.waiting or e.retry_at is not null or e.tasks <> tasks_needed(e));
 end $$;
 
+-- Deletes the locked requests that are decided, and holds the others. Returns how many it has deleted.
+create or replace function escapement.settle_enqueued(p_row_ids tid[], p_decisions text[]) returns int
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  if 'held' = any(p_decisions) then
+    perform hold_enqueued(array(
+      select row_id from unnest(p_row_ids, p_decisions) u(row_id, decision) where decision = 'held'));
+    p_row_ids := array(
+      select row_id from unnest(p_row_ids, p_decisions) u(row_id, decision) where decision <> 'held');
+  end if;
+  -- By ctid, because a join that was planned for an empty table would read the whole table.
+  delete from enqueued where ctid = any(p_row_ids);
+  return cardinality(p_row_ids);
+end $$;
+
 -- Decides locked requests and deletes their rows, whose ctids are p_row_ids. Returns how many it
 -- has deleted. The others are held, or could not be stored. Those are retried after 10 seconds:
 -- enqueue() has checked them, so the fault is in the ledger.
@@ -50,14 +65,7 @@ begin
     return 0;
   end;
 
-  -- By ctid, because a join that was planned for an empty table would read the whole table.
-  delete from enqueued
-  where ctid = any(array(
-    select row_id from unnest(p_row_ids, v_decisions) u(row_id, decision) where decision <> 'held'));
-  get diagnostics v_decided = row_count;
-  perform hold_enqueued(array(
-    select row_id from unnest(p_row_ids, v_decisions) u(row_id, decision) where decision = 'held'));
-  return v_decided;
+  return settle_enqueued(p_row_ids, v_decisions);
 end $$;
 
 -- The number of tasks that a request needs room for: at least 1, unless it is cancelled.

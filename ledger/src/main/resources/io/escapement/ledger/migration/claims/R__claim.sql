@@ -38,6 +38,38 @@ begin
   end loop;
 end $$;
 
+-- Whether a claim can lease just these tasks, without reading their lanes: all are due for the first
+-- time and fit into the room, and the ledger has no pause and no limit.
+create or replace function escapement.need_no_lanes(f escapement.claim_filter, p_room escapement.claim_room,
+  p_tasks bigint[]) returns boolean
+language plpgsql stable set search_path = escapement, pg_temp as $$
+declare
+  v_left int := cardinality(p_tasks);
+  v_kind text;
+  r record;
+begin
+  for r in
+    select tenant, kind, channel from task
+    where id = any(p_tasks) and attempt = 0 and due_at <= now() and (queue = f.queue) is true
+      and not exists (select from pause) and not exists (select from dispatch_limit)
+  loop
+    exit when (room_for(p_room, r.tenant, r.kind, r.channel, f.external) < cardinality(p_tasks)
+      or r.kind is distinct from v_kind and not may_use_kind('claim', r.kind));
+    v_kind := r.kind;
+    v_left := v_left - 1;
+  end loop;
+  return v_left = 0;
+end $$;
+
+-- Writes the hints of those tasks that wait for a claim.
+create or replace function escapement.hint_waiting(p_tasks bigint[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
+begin
+  insert into outbox (events)
+  select string_agg(task_hint(t), chr(10)) from task t
+  where id = any(p_tasks) and lease_until is null and due_at is not null having count(*) > 0;
+end $$;
+
 -- Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 -- allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
 -- read in the order of due times. In each row, one column is not null:
@@ -50,12 +82,15 @@ end $$;
 -- which is in microseconds since 1970. With p_search, it also searches for lanes. p_ended are tenants
 -- with marks that may not be finalized yet. p_external are the channels of p_channels that are not
 -- transactional. A task that has lost its last lease is refused as SUSPECT. For a p_worker,
--- suspects_to_lease() then decides about it.
+-- suspects_to_lease() then decides about it. With p_requests, it first calls admit_requests(). The tasks
+-- that this transaction has admitted count as hinted; see write_outbox().
+drop function if exists escapement.internal_claim(text, text, text, text[], text[], text[], escapement.claim_room,
+  escapement.claim_cursor, boolean, bigint[], text[], bigint[], text[], boolean);
 create or replace function escapement.internal_claim(p_owner text, p_waiter text, p_queue text,
   p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room,
   p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] default '{}',
   p_tenants text[] default '{}', p_since bigint[] default '{}', p_ended text[] default '{}',
-  p_worker boolean default false)
+  p_worker boolean default false, p_requests bigint default null)
 returns table (leased escapement.task_lease, refused escapement.claim_refusal,
   backlog escapement.lane_backlog, progress escapement.claim_progress)
 language plpgsql security definer set search_path = escapement, pg_temp
@@ -69,11 +104,13 @@ declare
   c_rounds constant int := 10;
   c_most_rounds constant int := 100; -- while tasks are refused and none is leased
   c_most_refused constant int := 2000;
-  c_read constant bigint := entries_read();
   c_wanted constant int := p_room.tasks;
   c_waiters constant int := 4 * c_wanted; -- about what the caller takes while permits are kept
   f claim_filter := (p_queue, p_kinds, p_channels, p_external, null);
   c claim_cursor;
+  v_admitted bigint[];
+  v_unleased int;
+  v_read bigint;
   v_limited boolean;
   v_lanes due_lane[];
   v_blocked due_lane[] := '{}'; -- by limits
@@ -92,10 +129,41 @@ declare
   v_more boolean := false;
   v_last boolean := false;
   v_search interval;
+  v_nothing text;
   r record;
   l due_lane;
 begin
+  if p_requests is not null then
+    v_nothing := admit_requests(p_requests); -- unlike "perform", an assignment needs no plan
+  end if;
+  if current_setting('escapement.admitted', true) <> '' then
+    v_admitted := current_setting('escapement.admitted') || set_config('escapement.admitted', '', true);
+    p_hinted := p_hinted || v_admitted;
+  end if;
+  -- Without a backlog, there is often nothing to choose. A task that is refused there asks for a search.
+  if not p_search and p_tenants = '{}' and p_cursor.lanes = '{}' and not p_cursor.stored
+     and need_no_lanes(f, p_room, p_hinted) then
+    v_unleased := cardinality(p_hinted);
+    if v_unleased > 0 then
+      for r in select * from lease_tasks(p_owner, p_waiter, p_hinted, p_kinds, p_channels, null, 0, null, p_worker) loop
+        leased := r.leased;
+        refused := r.refused;
+        v_unleased := v_unleased - (leased.task_id is not null)::int;
+        return next;
+      end loop;
+    end if;
+    if v_unleased > 0 and v_admitted <> '{}' then
+      perform hint_waiting(v_admitted);
+    end if;
+    leased := null;
+    refused := null;
+    progress := (p_cursor, now(), case when v_unleased > 0 or p_cursor.rewound_at is null then 0 end);
+    return next;
+    return;
+  end if;
+
   -- 1. Collect lanes. Hinted tasks are read first, so that the lanes contain all that are visible.
+  v_read := entries_read();
   select p as pauses, exists (select from dispatch_limit) as limited, h.* into r
   from current_pauses() p, (
     select coalesce(array_agg(t.id), '{}') as visible,
@@ -200,6 +268,10 @@ begin
     v_last := v_round = c_most_rounds - 1 or (cardinality(v_refused) > c_most_refused) is true;
   end loop;
 
+  if v_admitted <> '{}' then
+    perform hint_waiting(v_admitted);
+  end if;
+
   -- 3. Keep the lanes that have more tasks, and say where they are.
   leased := null;
   refused := null;
@@ -229,7 +301,7 @@ begin
     return next;
   end loop;
   backlog := null;
-  c.rewind_at := postponed_rewind(c, entries_read() - c_read, c_wanted - p_room.tasks);
+  c.rewind_at := postponed_rewind(c, entries_read() - v_read, c_wanted - p_room.tasks);
   progress := (c, now(),
     case when c.rewound_at is null then 0
          when p_search and (c.behind or c.walked_to is not null)

@@ -105,8 +105,8 @@ begin
     return null;
   end if;
   foreach v_line in array string_to_array(rtrim(c_lines, chr(10)), chr(10)) loop
-    v_tasks := woken_tasks(v_line);
-    if v_tasks <> '{}' then
+    if strpos(v_line, ':') > 0 then
+      v_tasks := woken_tasks(v_line);
       perform from task where id = any(v_tasks) and lease_until is null limit 1;
       continue when not found; -- this transaction has claimed them too
     end if;

@@ -62,10 +62,11 @@ end $$;
 -- The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 -- Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 --
--- If the transaction has just admitted requests, it holds the budgets' locks. Then it only claims from
+-- With p_requests, the claim admits requests first, and so locks the budgets. Then it only claims from
 -- their tasks and the cursor's lanes, and leaves the rest to the next fetch.
+drop function if exists escapement.internal_worker_tasks(text, text, int, text[]);
 create or replace function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit int,
-  p_kinds text[]) returns setof escapement.worker_task
+  p_kinds text[], p_requests bigint default null) returns setof escapement.worker_task
 language plpgsql security definer set search_path = escapement, pg_temp
   -- see docs/decisions/0010
   set enable_seqscan = off set enable_hashjoin = off set enable_bitmapscan = off set jit = off
@@ -79,28 +80,34 @@ declare
     select w from (select * from worker_cursor where workers = c_workers order by id desc limit 1) w
     -- A restore changes transaction ids.
     where server_start = pg_postmaster_start_time());
-  c_rewinds constant boolean := may_rewind(c_last.cursor, clock_timestamp());
-  c_admitted constant bigint[] := nullif(current_setting('escapement.admitted', true), '');
+  v_rewinds boolean;
   v_kinds text[] := p_kinds;
-  v_read bigint := entries_read();
+  v_read bigint;
   v_cursor claim_cursor;
   v_marks record;
   v_expired timestamptz;
-  v_started task[];
+  v_started bigint[] := '{}';
   v_leased bigint[] := '{}';
+  v_nothing text;
   r record;
 begin
-  perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000')
-  where (p_limit between 0 and 1000) is not true;
+  if (p_limit between 0 and 1000) is not true then
+    perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000');
+  end if;
   -- Sending a large result to a frozen worker would block before the commit, and keep its tasks
-  -- locked.
-  perform set_config('tcp_user_timeout', '30s', true)
-  where current_setting('tcp_user_timeout') = '0' and version() like '%-linux%';
+  -- or the budgets locked.
+  if (p_requests is not null or current_setting('tcp_user_timeout') = '0') and version() like '%-linux%' then
+    v_nothing := set_config('tcp_user_timeout', case when p_requests is null then '30s' else '5s' end, true);
+  end if;
 
-  if c_admitted is null then
+  if p_requests is not null then
+    v_nothing := limit_idle();
+  else
+    v_read := entries_read();
+    v_rewinds := may_rewind(c_last.cursor, clock_timestamp());
     v_marks := finalize_worker_marks(p_queue, p_kinds, c_last.open_xacts, c_last.next_xact);
     -- The next fetch reads from the same time on, because this one may skip locked tasks.
-    v_expired := first_expiry(p_queue, p_kinds, case when c_rewinds then '-infinity' else c_last.expired_until end);
+    v_expired := first_expiry(p_queue, p_kinds, case when v_rewinds then '-infinity' else c_last.expired_until end);
     if v_expired is not null and is_restricted('claim') then
       v_kinds := kinds_with_right('claim', coalesce(p_kinds, array(select distinct kind from route where queue = p_queue)));
       v_expired := first_expiry(p_queue, v_kinds, v_expired);
@@ -108,9 +115,10 @@ begin
     if v_expired is not null then
       perform internal_reclaim(p_queue, null, v_kinds, c_most_expired, v_expired, v_expired);
     end if;
-    v_started := (take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started;
+    v_started := array(
+      select id from unnest((take_key_events(greatest(p_limit, 100), p_queue, p_kinds, c_channels)).started));
+    v_read := entries_read() - v_read;
   end if;
-  v_read := entries_read() - v_read;
 
   for r in
     select (concat_ws(':', 'escapement', l.task_id, l.attempt, to_micros(l.claimed_at)), l.kind,
@@ -121,8 +129,8 @@ begin
             (select date_part('epoch', k.timeout) from kind k where k.name = l.kind))::worker_task as task,
            l.task_id, (c.progress).cursor
     from internal_claim(p_worker, p_worker, p_queue, p_kinds, c_channels, '{}',
-        (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, c_admitted is null,
-        coalesce(c_admitted, array(select id from unnest(v_started))), p_worker => true) c,
+        (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, p_requests is null,
+        v_started, p_worker => true, p_requests => p_requests) c,
       lateral (select (c.leased).*) l
     where l.task_id is not null or (c.progress).read_until is not null
   loop
@@ -138,12 +146,12 @@ begin
       select from task_limits(array(select t from task t where id = any(v_leased)))));
   end if;
 
-  if c_admitted is not null then
+  if p_requests is not null then
     return;
   end if;
   v_cursor.rewind_at := postponed_rewind(v_cursor, v_read, 0);
   -- While nothing happens, fetches write only now and then.
-  if c_rewinds and may_rewind(v_cursor, clock_timestamp())
+  if v_rewinds and may_rewind(v_cursor, clock_timestamp())
      and v_leased = '{}' and not v_marks.busy and not v_cursor.stored
      and v_cursor.lanes = '{}' and (c_last.cursor).lanes = '{}' and v_cursor.walked_to is null
      and not v_cursor.behind and c_last.stored_at > clock_timestamp() - interval '2 seconds' then
@@ -153,7 +161,7 @@ begin
   values (c_workers, v_cursor, v_marks.open_xacts, v_marks.next_xact, coalesce(v_expired, now()));
   delete from worker_cursor where ctid = any(array(
     select ctid from worker_cursor
-    where workers = c_workers and id between case when c_rewinds then 0 else c_last.id end and c_last.id
+    where workers = c_workers and id between case when v_rewinds then 0 else c_last.id end and c_last.id
       and current_setting('transaction_isolation') = 'read committed' -- otherwise the lock can fail
     for update skip locked));
 end $$;
