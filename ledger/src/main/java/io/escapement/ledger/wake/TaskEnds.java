@@ -4,23 +4,39 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * One thread's wait for the end of a task. Any listener in the JVM ends its pauses, so a caller
- * that has nothing but a connection is woken too. At worst, another ledger causes a needless poll.
+ * One thread's wait for the end of a task. Any listener in the JVM ends its pauses. At worst,
+ * another ledger causes a needless poll.
  */
 public final class TaskEnds implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(TaskEnds.class);
   private static final Set<TaskEnds> WAITERS = ConcurrentHashMap.newKeySet();
 
   private final Semaphore ended = new Semaphore(0);
   private volatile String token = "";
+  private Optional<LentListener> lent = Optional.empty();
+
+  /** Listens on a connection until the wait is closed, if that disturbs nothing. Call it once. */
+  public void listenOn(Connection connection) {
+    try {
+      lent = LentListener.on(connection);
+    } catch (SQLException e) {
+      LOG.debug("the wait only polls", e);
+    }
+  }
 
   /** Call it before each poll, so that an end right after the poll is not missed. */
   public void watch(String source, String eventId) {
@@ -31,12 +47,29 @@ public final class TaskEnds implements AutoCloseable {
 
   /** Returns early if the task may have ended. */
   public void pause(Duration atMost) throws InterruptedException {
-    var _ = ended.tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    long endNanos = System.nanoTime() + atMost.toNanos();
+    try {
+      while (lent.isPresent()
+          && ended.availablePermits() == 0
+          && endNanos - System.nanoTime() > 0) {
+        lent.get().receive();
+      }
+    } catch (SQLException e) {
+      LOG.debug("the next poll reports a broken connection", e);
+    }
+    var _ = ended.tryAcquire(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
   }
 
   @Override
   public void close() {
     WAITERS.remove(this);
+    try {
+      if (lent.isPresent()) {
+        lent.get().close();
+      }
+    } catch (SQLException e) {
+      LOG.debug("a broken connection listens no more", e);
+    }
   }
 
   static void receive(String line) {

@@ -6,6 +6,7 @@ import io.escapement.ledger.application.LedgerTime;
 import io.escapement.ledger.application.RequestKey;
 import io.escapement.ledger.application.StoredResult;
 import io.escapement.ledger.wake.TaskEnds;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -29,7 +30,11 @@ final class ConnectionTasks implements Tasks {
   private final JdbcTasks application;
   private final ConnectionLender lender;
 
-  ConnectionTasks(JdbcTasks application, ConnectionLender lender) {
+  /** The lender's only connection; null if it has others. */
+  private final @Nullable Connection only;
+
+  ConnectionTasks(JdbcTasks application, ConnectionLender lender, @Nullable Connection only) {
+    this.only = only;
     this.application = application;
     this.lender = lender;
   }
@@ -108,6 +113,9 @@ final class ConnectionTasks implements Tasks {
     String text = Arguments.id(id);
     long startNanos = System.nanoTime();
     try (TaskEnds ends = new TaskEnds()) {
+      if (only != null) {
+        ends.listenOn(only);
+      }
       for (Duration pause = FIRST_PAUSE; ; pause = shorter(pause.multipliedBy(2), LONGEST_PAUSE)) {
         // Each time, because the request may yet arrive under a former name.
         RequestKey key = interruptibly(() -> TaskNames.of(kind, text, lender).key());

@@ -119,12 +119,12 @@ public final class JdbcTasks {
 
   /** Calls that join the transaction of this connection. They never commit or close it. */
   public Tasks on(Connection connection) {
-    return new ConnectionTasks(this, () -> connection);
+    return new ConnectionTasks(this, () -> connection, connection);
   }
 
   /** Calls that each borrow a connection. */
   public Tasks on(ConnectionLender lender) {
-    return new ConnectionTasks(this, lender);
+    return new ConnectionTasks(this, lender, null);
   }
 
   /** Publishes records in the transaction of this connection. The serializers are configured. */
