@@ -118,9 +118,9 @@ class PartStartEndToEndTest {
       Config cut = through(proxy).with(Key.LEDGER_CONNECT_TIMEOUT, "1s");
       List<String> causes = new ArrayList<>();
       proxy.cutAfter(20);
-      new WaitingStart(cut, "ingest", null, new CompletableFuture<>())
+      new WaitingStart(new Assembly(cut), "ingest", null, new CompletableFuture<>())
           .run(
-              () -> start("ingest", cut),
+              _ -> start("ingest", cut),
               cause -> {
                 causes.add(cause);
                 proxy.restore();

@@ -91,6 +91,14 @@ class WaitingStartEndToEndTest {
             'demo.reminder.send', '{}', p_due => now() + interval '1 second')""");
       await("a timer runs without Kafka")
           .until(() -> first(url, "select state from escapement.task").equals("DONE"));
+      first(
+          url,
+          "select escapement.enqueue('/test', '2', 'demo.reminder.send', '{}', 'acme', now() + '1 day')");
+      await("a waiting ingest decides enqueued requests")
+          .until(() -> first(url, "select count(*) from escapement.task").equals("2"));
+      String ingests =
+          "select count(*) from escapement.processes where part = 'ingest' and state = 'WAITING'";
+      await("also in the server").until(() -> first(url, ingests).equals("2"));
       String dispatcher =
           "select concat(max(state), ' ', max(owned)) from escapement.processes where part = 'dispatcher'";
       await().until(() -> first(url, dispatcher).equals("DEGRADED 0"));

@@ -32,7 +32,8 @@ public final class LedgerIngest implements AutoCloseable {
    *
    * @param ledger the caller closes it
    * @param batch most requests in one transaction
-   * @param warnings troubles that last as long as the process
+   * @param warnings troubles that last as long as it runs. With {@link ProcessReport#KAFKA_AWAY},
+   *     it reports that it waits
    */
   public LedgerIngest(IngestLedger ledger, int batch, List<String> warnings) {
     this(ledger, batch, warnings, System::nanoTime);
@@ -58,7 +59,11 @@ public final class LedgerIngest implements AutoCloseable {
     List<String> troubles = Stream.concat(loops.troubles().stream(), warnings.stream()).toList();
     boolean stalled = deciding.isStalled(jobs.cantDecideEnqueued(), 0);
     return ProcessReport.of(
-        stalled ? ProcessReport.WAITING : IngestHealth.State.RUNNING.name(), 1, troubles);
+        stalled || warnings.contains(ProcessReport.KAFKA_AWAY)
+            ? ProcessReport.WAITING
+            : IngestHealth.State.RUNNING.name(),
+        1,
+        troubles);
   }
 
   @Override

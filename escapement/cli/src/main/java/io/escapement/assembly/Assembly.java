@@ -29,6 +29,7 @@ import io.escapement.ledger.Ledger;
 import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.LedgerSettings;
 import io.escapement.ledger.Migrator;
+import io.escapement.ledger.ProcessReport;
 import io.escapement.ledger.Role;
 import io.escapement.ledger.TopicNames;
 import io.escapement.ledger.admission.IngestLedger;
@@ -39,6 +40,7 @@ import io.escapement.relay.RelayConfig;
 import io.escapement.relay.RelayTuning;
 import io.escapement.startup.DispatcherStart;
 import io.escapement.views.Views;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.net.BindException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -188,7 +190,18 @@ public final class Assembly {
 
   private Part startLedgerIngest(IngestLedger ledger, LedgerSettings settings) {
     CommandFailure.throwIfAny(new Doctor(config).ledgerErrors(AffectedPart.INGEST, ledger));
-    List<String> warnings = KafkaMode.leftBehind(config, settings).stream().toList();
+    return startLedgerIngest(ledger, KafkaMode.leftBehind(config, settings).stream().toList());
+  }
+
+  /** The jobs of an ingest that waits for Kafka. It has no metrics, because its successor has. */
+  Part startWaitingIngest() {
+    IngestLedger ledger = new IngestLedger(config.ledger(), new SimpleMeterRegistry());
+    ledger.announceTo(wakeUps());
+    return startLedgerIngest(ledger, List.of(ProcessReport.KAFKA_AWAY));
+  }
+
+  private Part startLedgerIngest(IngestLedger ledger, List<String> warnings) {
+    ledger.resize(1); // its calls are short, and an application has few connections to spare
     LedgerIngest ingest = new LedgerIngest(ledger, config.number(Key.INGEST_BATCH), warnings);
     ingest.start();
     return new Part(

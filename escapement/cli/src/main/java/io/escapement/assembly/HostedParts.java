@@ -74,16 +74,14 @@ public final class HostedParts implements Runnable {
         // DriverManager looks for drivers only once, and has found the application's.
         Class.forName("org.postgresql.Driver");
         Config config = Config.of(settings);
-        WaitingStart waiting = new WaitingStart(config, name, role, stop);
+        WaitingStart waiting = new WaitingStart(new Assembly(config, wakeUps), name, role, stop);
         if (role == Role.RELAY
             && (KafkaMode.isOff(config)
                 || waiting.resolveMode(waits).filter(KafkaMode::isOff).isPresent())) {
           states.remove(name);
           return;
         }
-        waiting
-            .run(() -> start.apply(new Assembly(config, wakeUps)), waits)
-            .ifPresent(part -> watch(part, end));
+        waiting.run(start, waits).ifPresent(part -> watch(part, end));
       } catch (ClassNotFoundException | RuntimeException | Error e) {
         LOG.debug("{} failed", name, e);
         String cause = Texts.oneLine(e);

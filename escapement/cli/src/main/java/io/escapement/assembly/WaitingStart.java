@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,12 +41,14 @@ public final class WaitingStart {
   private static final Executor PROBES =
       probe -> Thread.ofPlatform().daemon().name("escapement-start").start(probe);
 
+  private final Assembly assembly;
   private final Config config;
   private final String part;
   private final @Nullable Role role;
   private final CompletableFuture<?> stop;
-  private @Nullable Ledger reportsTo;
-  private @Nullable Loop reporter;
+
+  /** Stops what runs while Kafka is away. */
+  private @Nullable Runnable stopMeanwhile;
 
   /**
    * Creates the start of one part.
@@ -54,9 +57,11 @@ public final class WaitingStart {
    * @param role the part's role in the ledger; null if it needs no database
    * @param stop ends the waiting
    */
-  public WaitingStart(Config config, String part, @Nullable Role role, CompletableFuture<?> stop) {
+  public WaitingStart(
+      Assembly assembly, String part, @Nullable Role role, CompletableFuture<?> stop) {
     this.part = part;
-    this.config = config;
+    this.assembly = assembly;
+    this.config = assembly.config();
     this.role = role;
     this.stop = stop;
   }
@@ -66,15 +71,12 @@ public final class WaitingStart {
    *
    * @param waiting gets the cause whenever it changes
    */
-  public Optional<Part> run(Supplier<Part> start, Consumer<String> waiting) {
+  public Optional<Part> run(Function<Assembly, Part> start, Consumer<String> waiting) {
     try {
-      return retry(() -> probe(this::connect).map(_ -> start.get()), waiting);
+      return retry(() -> probe(this::connect).map(_ -> start.apply(assembly)), waiting);
     } finally {
-      if (reporter != null) {
-        reporter.close();
-      }
-      if (reportsTo != null) {
-        reportsTo.close();
+      if (stopMeanwhile != null) {
+        stopMeanwhile.run();
       }
     }
   }
@@ -97,7 +99,7 @@ public final class WaitingStart {
           throw e;
         }
         if (!ConnectionFailures.isOutage(e)) {
-          reportKafkaAway();
+          startMeanwhile();
         }
         String cause = Texts.oneLine(e);
         if (!cause.equals(reported)) {
@@ -111,19 +113,28 @@ public final class WaitingStart {
     return Optional.empty();
   }
 
-  /** Otherwise {@code status} would advise to start the part. */
-  private void reportKafkaAway() {
-    if (role == null || reporter != null) {
+  /** Ingest runs the jobs that need only the ledger. */
+  private void startMeanwhile() {
+    if (role == null || stopMeanwhile != null) {
       return;
     }
     try {
-      reportsTo = new Ledger(config.ledger().withPoolSize(1), role, new SimpleMeterRegistry());
-      ProcessReport report =
-          ProcessReport.of(ProcessReport.WAITING, 0, List.of(ProcessReport.KAFKA_AWAY));
-      reporter = ProcessReporter.start(new Loops(System::nanoTime), reportsTo, part, () -> report);
+      stopMeanwhile = role == Role.INGEST ? assembly.startWaitingIngest()::close : report(role);
     } catch (LedgerUnavailableException e) {
       LOG.debug("the next probe finds this too", e);
     }
+  }
+
+  /** Otherwise {@code status} would advise to start the part. */
+  private Runnable report(Role as) {
+    Ledger ledger = new Ledger(config.ledger().withPoolSize(1), as, new SimpleMeterRegistry());
+    ProcessReport report =
+        ProcessReport.of(ProcessReport.WAITING, 0, List.of(ProcessReport.KAFKA_AWAY));
+    Loop reporter = ProcessReporter.start(new Loops(System::nanoTime), ledger, part, () -> report);
+    return () -> {
+      reporter.close();
+      ledger.close();
+    };
   }
 
   /** Empty after a request to stop. */

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -83,10 +82,10 @@ abstract class PartCommand extends ConfiguredCommand {
               .orElse(given);
       Assembly assembly = new Assembly(config);
       List<Start> starts = select(wanted, config);
-      // Start the dispatcher first: it runs without Kafka, while the other parts may wait for
-      // Kafka.
+      // The dispatcher runs without Kafka, and ingest works while it waits for it.
       boolean waits = Boolean.parseBoolean(config.text(Key.START_WAIT));
-      Comparator<Start> order = Comparator.comparing(one -> waits && !one.equals(DISPATCH));
+      Comparator<Start> order =
+          Comparator.comparingInt(one -> waits ? -List.of(INGEST, DISPATCH).indexOf(one) : 0);
       for (Start start : starts.stream().sorted(order).toList()) {
         if (!stop.requested().isDone()) {
           start(start, assembly, stop, parts, monitoring)
@@ -108,13 +107,11 @@ abstract class PartCommand extends ConfiguredCommand {
   /** Empty after a request to stop. */
   private Optional<Part> start(
       Start start, Assembly assembly, StopSignal stop, Parts parts, Monitoring monitoring) {
-    Config config = assembly.config();
-    Supplier<Part> now = () -> start.start().apply(assembly);
-    if (!Boolean.parseBoolean(config.text(Key.START_WAIT))) {
-      return Optional.of(now.get());
+    if (!Boolean.parseBoolean(assembly.config().text(Key.START_WAIT))) {
+      return Optional.of(start.start().apply(assembly));
     }
-    return new WaitingStart(config, start.name(), start.role(), stop.requested())
-        .run(now, cause -> reportWaiting(start, cause, parts, monitoring));
+    return new WaitingStart(assembly, start.name(), start.role(), stop.requested())
+        .run(start.start(), cause -> reportWaiting(start, cause, parts, monitoring));
   }
 
   /** Empty after a request to stop. */
@@ -124,7 +121,7 @@ abstract class PartCommand extends ConfiguredCommand {
     if (!Boolean.parseBoolean(config.text(Key.START_WAIT))) {
       return Optional.of(KafkaMode.resolve(config, role));
     }
-    return new WaitingStart(config, reader.name(), role, stop.requested())
+    return new WaitingStart(new Assembly(config), reader.name(), role, stop.requested())
         .resolveMode(cause -> reportWaiting(reader, cause, parts, monitoring));
   }
 
