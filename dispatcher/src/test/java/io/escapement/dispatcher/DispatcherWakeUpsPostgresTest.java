@@ -202,7 +202,7 @@ class DispatcherWakeUpsPostgresTest {
         new Offered(
             """
             select set_config('escapement.admitted', '{}', true);
-            select escapement.submit('/app', 'lost', 'acme', 'work', 'x'); """) {
+            select escapement.submit('/app', 'lost', 'acme', 'work', 'x');""") {
           @Override
           public void committed(List<ResultSet> results) throws SQLException {
             throw new SQLException("the connection is broken", "08006");
