@@ -5071,7 +5071,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b52389df5d3d547cf2976f323da729b1
+  body 4a7a8e531419b7fe671fb55c96c7fcd1
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is
@@ -5676,7 +5676,7 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body c9407b75a88c26066f369ec476b3a1c5
+  body 557927cc69dd110c79f06553b26ae06e
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
@@ -6492,9 +6492,9 @@ function escapement.need_no_lanes(f escapement.claim_filter, p_room escapement.c
   returns boolean
   language plpgsql, stable, parallel unsafe
   set search_path=escapement, pg_temp
-  body 177a2f81ff335159747248096d7100db
+  body 34b7ba4b0727a4751cbaa63703d3c55c
 comment Whether a claim can lease just these tasks, without reading their lanes: all are due for the first
-time and fit into the room, and the ledger has no pause and no limit.
+time, the caller can run them and has room, and the ledger has no pause and no limit.
 
 function escapement.new_enqueued(p_since pg_snapshot, p_limit integer)
   returns TABLE(row_id tid, xact bigint)

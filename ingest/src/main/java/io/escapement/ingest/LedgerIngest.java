@@ -8,6 +8,7 @@ import io.escapement.ledger.loop.Loops;
 import io.escapement.ledger.metrics.Meters;
 import io.escapement.ledger.operations.LedgerFigures;
 import io.escapement.ledger.operations.ProgressWatch;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * publish. Failures are retried, and shown by {@link #report}, which any thread can call.
  */
 public final class LedgerIngest implements AutoCloseable {
+
+  /** For another job. After that, a job opens a further connection. */
+  private static final Duration LONGEST_WAIT = Duration.ofMillis(100);
 
   private final IngestLedger ledger;
   private final List<String> warnings;
@@ -43,7 +47,7 @@ public final class LedgerIngest implements AutoCloseable {
     this.ledger = ledger;
     this.warnings = warnings;
     this.meters = new Meters(ledger.meterRegistry());
-    this.loops = new Loops(nanoClock);
+    this.loops = Loops.oneAtATime(nanoClock, LONGEST_WAIT);
     this.jobs =
         new LedgerJobs(ledger, batch, new IngestStats(meters, "requests"), loops, nanoClock);
     this.deciding = new ProgressWatch(IngestMonitor.STALL, nanoClock);

@@ -3,6 +3,8 @@ package io.escapement.ledger;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * The ledger could not answer, because of broken infrastructure or a programming error. The call
@@ -42,6 +44,16 @@ public final class LedgerException extends RuntimeException {
   public boolean blamesContent() {
     return sqlState != null
         && CONTENT_CLASSES.stream().anyMatch(contentClass -> sqlState.startsWith(contentClass));
+  }
+
+  /**
+   * Whether the call is certainly not committed, because the server has refused a statement. Errors
+   * of a pooler, a shutdown or a crash don't count: they can follow a commit.
+   */
+  public boolean isRolledBack() {
+    ServerErrorMessage said =
+        getCause() instanceof PSQLException e ? e.getServerErrorMessage() : null;
+    return said != null && sqlState != null && !sqlState.matches("08...|57P0.|58...|XX...");
   }
 
   /** Whether the call took too long or too much memory. A smaller one may succeed. */

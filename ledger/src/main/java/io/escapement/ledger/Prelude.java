@@ -20,4 +20,7 @@ public interface Prelude {
 
   /** Gets the results of all queries of the transaction. They are closed afterwards. */
   void committed(List<ResultSet> results) throws SQLException;
+
+  /** The server has refused the transaction. Without either call, its outcome is unknown. */
+  default void rolledBack() {}
 }

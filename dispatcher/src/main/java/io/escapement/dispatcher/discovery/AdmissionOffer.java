@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,17 +16,16 @@ final class AdmissionOffer {
   /** For a driver that is busy. */
   private static final long WAIT_MILLIS = 5;
 
-  private final Prelude admission;
-  private final AtomicBoolean open = new AtomicBoolean(true);
+  private final AtomicReference<@Nullable Prelude> admission;
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
   AdmissionOffer(Prelude admission) {
-    this.admission = admission;
+    this.admission = new AtomicReference<>(admission);
   }
 
   /** Null if it is withdrawn. */
   @Nullable Prelude take() {
-    return open.getAndSet(false) ? admission : null;
+    return admission.getAndSet(null);
   }
 
   /** The driver's claim has ended, or the driver makes none. */
@@ -43,7 +42,7 @@ final class AdmissionOffer {
     } catch (TimeoutException | ExecutionException _) {
       // The driver has taken it by now, or will not get it.
     }
-    if (open.getAndSet(false)) {
+    if (take() != null) {
       return false;
     }
     ended.join();

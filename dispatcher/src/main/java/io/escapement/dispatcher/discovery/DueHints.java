@@ -25,6 +25,7 @@ final class DueHints {
     boolean hasMore;
   }
 
+  private static final int FEW_TENANTS = 8;
   private static final int HINTS_PER_TENANT = 8;
   private static final int HINTS_WITHOUT_TENANT = 128;
   private static final int REMEMBERED_CLAIMS = 4_096;
@@ -40,6 +41,11 @@ final class DueHints {
 
   int size() {
     return tenants.size();
+  }
+
+  /** Whether a claim of all of them is small, and needs no search. */
+  boolean areFew() {
+    return tenants.size() <= FEW_TENANTS && tenants.values().stream().noneMatch(one -> one.hasMore);
   }
 
   void claimed(ClaimedTask task) {

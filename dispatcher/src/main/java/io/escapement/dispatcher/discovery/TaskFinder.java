@@ -300,7 +300,7 @@ public final class TaskFinder {
     boolean search = sweep.isSearchDue(sentNanos);
     // Behind a backlog, a task gains nothing, and a large claim would keep the budgets locked.
     boolean behind = backlog.isReady(room, sentNanos);
-    boolean admits = !search && !behind && room.tasks() > 0;
+    boolean admits = !search && !behind && hints.areFew() && room.tasks() > 0;
     long admitFrom = admits ? requestsFrom : 0;
     requestsFrom = 0;
     // Not both, which would break the order of locks.

@@ -160,7 +160,7 @@ public final class Assembly {
     try {
       LedgerSettings settings = ledger.settings();
       if (KafkaMode.isOff(KafkaMode.resolve(config, settings))) {
-        return startLedgerIngest(ledger, settings);
+        return startLedgerIngest(ledger, KafkaMode.leftBehind(config, settings).stream().toList());
       }
       Topics.require(config, List.of(topics.requests()));
       requireHealthy(AffectedPart.INGEST, ledger);
@@ -188,20 +188,20 @@ public final class Assembly {
     }
   }
 
-  private Part startLedgerIngest(IngestLedger ledger, LedgerSettings settings) {
-    CommandFailure.throwIfAny(new Doctor(config).ledgerErrors(AffectedPart.INGEST, ledger));
-    return startLedgerIngest(ledger, KafkaMode.leftBehind(config, settings).stream().toList());
-  }
-
   /** The jobs of an ingest that waits for Kafka. It has no metrics, because its successor has. */
   Part startWaitingIngest() {
     IngestLedger ledger = new IngestLedger(config.ledger(), new SimpleMeterRegistry());
     ledger.announceTo(wakeUps());
-    return startLedgerIngest(ledger, List.of(ProcessReport.KAFKA_AWAY));
+    try {
+      return startLedgerIngest(ledger, List.of(ProcessReport.KAFKA_AWAY));
+    } catch (RuntimeException e) {
+      ledger.close();
+      throw e;
+    }
   }
 
   private Part startLedgerIngest(IngestLedger ledger, List<String> warnings) {
-    ledger.resize(1); // its calls are short, and an application has few connections to spare
+    CommandFailure.throwIfAny(new Doctor(config).ledgerErrors(AffectedPart.INGEST, ledger));
     LedgerIngest ingest = new LedgerIngest(ledger, config.number(Key.INGEST_BATCH), warnings);
     ingest.start();
     return new Part(

@@ -120,7 +120,10 @@ public final class WaitingStart {
     }
     try {
       stopMeanwhile = role == Role.INGEST ? assembly.startWaitingIngest()::close : report(role);
-    } catch (LedgerUnavailableException e) {
+    } catch (RuntimeException e) {
+      if (!(e instanceof LedgerUnavailableException) && !ConnectionFailures.isOutage(e)) {
+        throw e;
+      }
       LOG.debug("the next probe finds this too", e);
     }
   }

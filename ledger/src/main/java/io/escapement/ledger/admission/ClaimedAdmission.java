@@ -1,5 +1,6 @@
 package io.escapement.ledger.admission;
 
+import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Prelude;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.wake.WakeUps;
@@ -38,8 +39,9 @@ final class ClaimedAdmission {
   }
 
   /**
-   * Returns the rows of the call. If it is empty, the caller makes the call itself. The batch may
-   * then be committed already; its positions keep it from being decided twice.
+   * Returns the rows of the call; empty if the caller must make it itself.
+   *
+   * @throws LedgerException if the call may or may not have been committed
    */
   <T> Optional<List<T>> offer(
       WakeUps process, AdmissionBatch batch, Class<T> type, String call, Object[] arguments) {
@@ -55,6 +57,9 @@ final class ClaimedAdmission {
               : Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
       pauseNanos = pause;
       resumeNanos = System.nanoTime() + pause;
+      if (offered.rows == null && !offered.refused) {
+        throw new LedgerException("admit: the dispatcher that made the call has no answer");
+      }
     }
     return Optional.ofNullable(offered.rows);
   }
@@ -80,6 +85,7 @@ final class ClaimedAdmission {
     private final Class<T> type;
     private final Object[] arguments;
     private volatile @Nullable List<T> rows;
+    private volatile boolean refused;
 
     Call(String statements, Class<T> type, Object[] arguments) {
       this.statements = statements;
@@ -100,6 +106,11 @@ final class ClaimedAdmission {
     @Override
     public void committed(List<ResultSet> results) throws SQLException {
       rows = Sql.read(type, results.get(1));
+    }
+
+    @Override
+    public void rolledBack() {
+      refused = true;
     }
   }
 }

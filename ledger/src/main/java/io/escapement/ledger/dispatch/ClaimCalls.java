@@ -16,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,9 +46,6 @@ public final class ClaimCalls {
       NextClaim.@Nullable Progress progress) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(ClaimCalls.class);
-
-  /** SQLSTATEs of a lock timeout, a conflict, and a missing right. */
-  private static final Pattern ROLLED_BACK = Pattern.compile("55P03|40...|42...");
 
   /** The components of a {@link ClaimedTask}, from a column {@code leased}. */
   private static final String LEASE =
@@ -137,9 +133,10 @@ public final class ClaimCalls {
       try {
         return claimNext(owner, waiter, next, next.admission());
       } catch (LedgerException e) {
-        if (!e.blamesContent() && !ROLLED_BACK.matcher(String.valueOf(e.sqlState())).matches()) {
-          throw e; // it may be committed
+        if (!e.isRolledBack()) {
+          throw e;
         }
+        next.admission().rolledBack();
         LOG.debug("the admission is left to ingest", e);
       }
     }

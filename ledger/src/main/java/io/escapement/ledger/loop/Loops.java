@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 
 /** Starts the loops of one part, and collects their failures for its health. Thread-safe. */
 public final class Loops {
@@ -20,9 +23,24 @@ public final class Loops {
   private final LongSupplier nanoClock;
   private final Map<String, Loop> byName = new ConcurrentHashMap<>();
   private final Map<String, LoopThread> shared = new ConcurrentHashMap<>();
+  private final UnaryOperator<Loop.Body> wrapper;
 
   public Loops(LongSupplier nanoClock) {
+    this(nanoClock, UnaryOperator.identity());
+  }
+
+  private Loops(LongSupplier nanoClock, UnaryOperator<Loop.Body> wrapper) {
     this.nanoClock = nanoClock;
+    this.wrapper = wrapper;
+  }
+
+  /**
+   * Loops whose turns wait for each other, so that one connection serves them all. A turn that is
+   * blocked delays the others only by {@code longestWait}.
+   */
+  public static Loops oneAtATime(LongSupplier nanoClock, Duration longestWait) {
+    Lock turn = new ReentrantLock(true);
+    return new Loops(nanoClock, body -> new OneAtATime(body, turn, longestWait));
   }
 
   /** The name is that of the thread, and must be unique in the part. */
@@ -43,7 +61,7 @@ public final class Loops {
   }
 
   private Loop start(LoopThread thread, Duration delay, String name, Loop.Body body) {
-    Loop loop = new Loop(name, thread, body, nanoClock);
+    Loop loop = new Loop(name, thread, wrapper.apply(body), nanoClock);
     byName.put(name, loop);
     loop.start(delay);
     return loop;

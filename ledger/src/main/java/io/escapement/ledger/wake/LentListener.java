@@ -4,9 +4,13 @@ import io.escapement.ledger.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 
 /**
  * Listens for the ends of tasks on a connection that a waiting caller has lent, and leaves it as it
@@ -31,29 +35,32 @@ final class LentListener {
    * its own, which would be lost.
    */
   static Optional<LentListener> on(Connection connection) throws SQLException {
-    if (!connection.getAutoCommit() || !connection.isWrapperFor(PGConnection.class)) {
+    if (!connection.getAutoCommit() || !connection.isWrapperFor(BaseConnection.class)) {
       return Optional.empty();
     }
-    PGConnection driver = connection.unwrap(PGConnection.class);
+    BaseConnection driver = connection.unwrap(BaseConnection.class);
     String free =
         """
         select pg_backend_pid() = ? and not pg_is_in_recovery()
           and not exists (select from pg_listening_channels())""";
-    if (!Sql.list(connection, Boolean.class, free, driver.getBackendPID()).getFirst()) {
+    if (driver.getTransactionState() != TransactionState.IDLE
+        || !Sql.list(connection, Boolean.class, free, driver.getBackendPID()).getFirst()) {
       return Optional.empty();
     }
     Sql.execute(connection, "listen escapement_ends");
     return Optional.of(new LentListener(connection, driver));
   }
 
-  /** Waits briefly for notifications, and passes them to {@link TaskEnds}. */
-  void receive() throws SQLException, InterruptedException {
+  /** Waits briefly for notifications, and returns their tokens. */
+  List<String> receive(Duration atMost) throws SQLException, InterruptedException {
     boolean virtual = Thread.currentThread().isVirtual();
     // An interrupt during a read would close a virtual thread's connection.
     Thread.sleep(virtual ? VIRTUAL_PAUSE : Duration.ZERO);
-    for (PGNotification one : driver.getNotifications(virtual ? -1 : READ_MILLIS)) {
-      TaskEnds.receive("ends " + one.getParameter());
-    }
+    int millis = virtual ? -1 : Math.clamp(atMost.toMillis(), 1, READ_MILLIS);
+    return Arrays.stream(driver.getNotifications(millis))
+        .map(PGNotification::getParameter)
+        .flatMap(tokens -> Arrays.stream(tokens.split(" ", -1)))
+        .toList();
   }
 
   void close() throws SQLException {

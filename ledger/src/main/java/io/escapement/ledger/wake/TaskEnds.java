@@ -7,6 +7,7 @@ import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -52,7 +53,7 @@ public final class TaskEnds implements AutoCloseable {
       while (lent.isPresent()
           && ended.availablePermits() == 0
           && endNanos - System.nanoTime() > 0) {
-        lent.get().receive();
+        wakeFor(lent.get().receive(Duration.ofNanos(endNanos - System.nanoTime())));
       }
     } catch (SQLException e) {
       LOG.debug("the next poll reports a broken connection", e);
@@ -82,10 +83,12 @@ public final class TaskEnds implements AutoCloseable {
           case WakeUp.Listening _ -> Set.of("*");
           case WakeUp.Requests _, WakeUp.Tasks _, WakeUp.Unknown _ -> Set.of();
         };
-    for (TaskEnds waiter : WAITERS) {
-      if (tokens.contains(waiter.token) || tokens.contains("*")) {
-        waiter.ended.release();
-      }
+    WAITERS.forEach(waiter -> waiter.wakeFor(tokens));
+  }
+
+  private void wakeFor(Collection<String> tokens) {
+    if (tokens.contains(token) || tokens.contains("*")) {
+      ended.release();
     }
   }
 

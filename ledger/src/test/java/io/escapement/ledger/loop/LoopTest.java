@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class LoopTest {
@@ -34,6 +36,31 @@ class LoopTest {
     assertThat(unstarted.failure()).contains("StackOverflowError: for the test");
     clock.advance(Duration.ofMillis(1));
     assertThat(unstarted.failure()).isEmpty();
+  }
+
+  @Test
+  void loopsThatRunOneAtATimeWaitForEachOtherButNotForEver() throws InterruptedException {
+    for (Duration longestWait : List.of(HOUR, Duration.ofMillis(1))) {
+      Loops taking = Loops.oneAtATime(clock, longestWait);
+      Semaphore blocked = new Semaphore(0);
+      AtomicInteger turns = new AtomicInteger();
+      try (Loop _ = taking.repeat("blocked", HOUR, blocked::acquire)) {
+        await().until(blocked::hasQueuedThreads);
+        try (Loop _ = taking.repeat("waits for its turn", HOUR, turns::incrementAndGet)) {
+          await()
+              .until(
+                  () ->
+                      Thread.getAllStackTraces().keySet().stream()
+                          .anyMatch(
+                              one ->
+                                  one.getName().equals("waits for its turn")
+                                      && one.getState() == Thread.State.TIMED_WAITING));
+          await().until(() -> turns.get() == (longestWait.equals(HOUR) ? 0 : 1));
+          blocked.release();
+          await().until(() -> turns.get() == 1);
+        }
+      }
+    }
   }
 
   @Test

@@ -95,6 +95,32 @@ class AdmitAndClaimPostgresTest {
   }
 
   @Test
+  void aFrozenCallerLosesItsSessionSoon() {
+    long xact = enqueue("'a', 'work', 'a', 'acme'");
+    String timeout = "show idle_in_transaction_session_timeout";
+    assertThat(sql.run("begin; " + FETCH + "; " + timeout)).as("the control").containsExactly("0");
+    sql.run("commit; begin");
+    claim(xact, ROOM, "null");
+    assertThat(sql.run(timeout)).containsExactly("10s");
+    sql.run("commit");
+  }
+
+  @Test
+  void theHintOfAnotherServicesTaskCausesNoSearch() {
+    db.submit(db.ingest(), request("theirs").build());
+    assertThat(
+            sql.run(
+                """
+                select concat((refused).reason, (progress).search_micros)
+                from (select (progress).cursor
+                      from internal_claim('a', 'w', 'default', '{mine}', '{local}', '{}', '%s', null, true)) c,
+                  internal_claim('b', 'w', 'default', '{mine}', '{local}', '{}', '%1$s', cursor, false,
+                    array(select id from task))"""
+                    .formatted(ROOM)))
+        .containsExactly("");
+  }
+
+  @Test
   void laterEventsOfItsTransactionKeepTheirHints() {
     long xact = enqueue("'a', 'work', 'a', 'acme'");
     sql.run(ADMIT.formatted(xact) + "; select submit('/app', 'b', 'acme', 'work', 'b')");

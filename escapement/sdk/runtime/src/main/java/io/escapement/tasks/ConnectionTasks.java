@@ -113,9 +113,6 @@ final class ConnectionTasks implements Tasks {
     String text = Arguments.id(id);
     long startNanos = System.nanoTime();
     try (TaskEnds ends = new TaskEnds()) {
-      if (only != null) {
-        ends.listenOn(only);
-      }
       for (Duration pause = FIRST_PAUSE; ; pause = shorter(pause.multipliedBy(2), LONGEST_PAUSE)) {
         // Each time, because the request may yet arrive under a former name.
         RequestKey key = interruptibly(() -> TaskNames.of(kind, text, lender).key());
@@ -133,6 +130,9 @@ final class ConnectionTasks implements Tasks {
         Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
         if (!left.isPositive()) {
           throw new TimeoutException("after " + timeout + ", " + describe(key, stored));
+        }
+        if (only != null && pause.equals(FIRST_PAUSE)) {
+          ends.listenOn(only); // the short first pause covers an end just before this
         }
         ends.pause(shorter(pause, left));
       }

@@ -96,6 +96,15 @@ class WaitOnConnectionPostgresTest {
     assertThat(column(connection, CHANNELS)).containsExactly("own");
   }
 
+  @Test
+  void itDoesNotListenInATransactionThatWasBegunInSql() throws Exception {
+    Sql.execute(connection, "begin");
+    Thread thread = start(false);
+    await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+    db.execute("select setval('public.polls', 1000)");
+    waiting.get();
+  }
+
   private Thread start(boolean virtual) {
     Thread thread = (virtual ? Thread.ofVirtual() : Thread.ofPlatform()).start(waiting);
     await().until(() -> polls() > 1);

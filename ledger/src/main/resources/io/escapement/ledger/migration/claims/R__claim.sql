@@ -39,7 +39,7 @@ begin
 end $$;
 
 -- Whether a claim can lease just these tasks, without reading their lanes: all are due for the first
--- time and fit into the room, and the ledger has no pause and no limit.
+-- time, the caller can run them and has room, and the ledger has no pause and no limit.
 create or replace function escapement.need_no_lanes(f escapement.claim_filter, p_room escapement.claim_room,
   p_tasks bigint[]) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp as $$
@@ -53,8 +53,9 @@ begin
     where id = any(p_tasks) and attempt = 0 and due_at <= now() and (queue = f.queue) is true
       and not exists (select from pause) and not exists (select from dispatch_limit)
   loop
-    exit when (room_for(p_room, r.tenant, r.kind, r.channel, f.external) < cardinality(p_tasks)
-      or r.kind is distinct from v_kind and not may_use_kind('claim', r.kind));
+    exit when room_for(p_room, r.tenant, r.kind, r.channel, f.external) < cardinality(p_tasks)
+      or not is_open_lane(f, r.tenant, r.kind, r.channel)
+      or r.kind is distinct from v_kind and not may_use_kind('claim', r.kind);
     v_kind := r.kind;
     v_left := v_left - 1;
   end loop;
@@ -84,8 +85,6 @@ end $$;
 -- transactional. A task that has lost its last lease is refused as SUSPECT. For a p_worker,
 -- suspects_to_lease() then decides about it. With p_requests, it first calls admit_requests(). The tasks
 -- that this transaction has admitted count as hinted; see write_outbox().
-drop function if exists escapement.internal_claim(text, text, text, text[], text[], text[], escapement.claim_room,
-  escapement.claim_cursor, boolean, bigint[], text[], bigint[], text[], boolean);
 create or replace function escapement.internal_claim(p_owner text, p_waiter text, p_queue text,
   p_kinds text[], p_channels text[], p_external text[], p_room escapement.claim_room,
   p_cursor escapement.claim_cursor, p_search boolean, p_hinted bigint[] default '{}',
@@ -139,8 +138,13 @@ begin
   if current_setting('escapement.admitted', true) <> '' then
     v_admitted := current_setting('escapement.admitted') || set_config('escapement.admitted', '', true);
     p_hinted := p_hinted || v_admitted;
+    -- A frozen caller must not keep the budgets locked, be it idle or in the middle of a large result.
+    v_nothing := limit_idle();
+    if version() like '%-linux%' then
+      v_nothing := set_config('tcp_user_timeout', '5s', true);
+    end if;
   end if;
-  -- Without a backlog, there is often nothing to choose. A task that is refused there asks for a search.
+  -- Without a backlog, there is often nothing to choose. If a limit is added meanwhile, it asks for a search.
   if not p_search and p_tenants = '{}' and p_cursor.lanes = '{}' and not p_cursor.stored
      and need_no_lanes(f, p_room, p_hinted) then
     v_unleased := cardinality(p_hinted);
@@ -149,6 +153,7 @@ begin
         leased := r.leased;
         refused := r.refused;
         v_unleased := v_unleased - (leased.task_id is not null)::int;
+        v_limited := v_limited or refused.reason = 'LIMITED';
         return next;
       end loop;
     end if;
@@ -157,7 +162,7 @@ begin
     end if;
     leased := null;
     refused := null;
-    progress := (p_cursor, now(), case when v_unleased > 0 or p_cursor.rewound_at is null then 0 end);
+    progress := (p_cursor, now(), case when v_limited or p_cursor.rewound_at is null then 0 end);
     return next;
     return;
   end if;

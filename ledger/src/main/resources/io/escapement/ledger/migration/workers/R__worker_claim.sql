@@ -95,14 +95,12 @@ begin
     perform raise_fault(null, 'worker_fetch: the limit is from 0 to 1000');
   end if;
   -- Sending a large result to a frozen worker would block before the commit, and keep its tasks
-  -- or the budgets locked.
-  if (p_requests is not null or current_setting('tcp_user_timeout') = '0') and version() like '%-linux%' then
-    v_nothing := set_config('tcp_user_timeout', case when p_requests is null then '30s' else '5s' end, true);
+  -- locked.
+  if current_setting('tcp_user_timeout') = '0' and version() like '%-linux%' then
+    v_nothing := set_config('tcp_user_timeout', '30s', true);
   end if;
 
-  if p_requests is not null then
-    v_nothing := limit_idle();
-  else
+  if p_requests is null then
     v_read := entries_read();
     v_rewinds := may_rewind(c_last.cursor, clock_timestamp());
     v_marks := finalize_worker_marks(p_queue, p_kinds, c_last.open_xacts, c_last.next_xact);
