@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.ledger.Prelude;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.dispatch.ClaimAnswer;
@@ -16,6 +17,8 @@ import io.escapement.ledger.dispatch.NextClaim;
 import io.escapement.ledger.dispatch.WorkFilter;
 import io.micrometer.core.instrument.Timer;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -23,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
@@ -30,8 +34,35 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TaskFinderPostgresTest {
+
+  /** What keeps a claim from admitting. {@code NONE} is the control. */
+  enum Obstacle {
+    NONE,
+    READY_BACKLOG,
+    SEARCH,
+    NO_ROOM
+  }
+
+  private record EmptyAdmission() implements Prelude {
+    @Override
+    public String statements() {
+      return "select 1; ";
+    }
+
+    @Override
+    public int bind(PreparedStatement statement) {
+      return 0;
+    }
+
+    @Override
+    public void committed(List<ResultSet> results) {}
+  }
 
   private static final Duration SWEEP = Duration.ofSeconds(5);
   private static final Duration SECOND = Duration.ofSeconds(1);
@@ -359,6 +390,92 @@ class TaskFinderPostgresTest {
       claimAfter(Duration.ofMillis(50), 9);
     }
     return searches - 1L;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void onlyAnIdleClaimAdmitsRequests(Obstacle obstacle) {
+    ClaimRoom room = startWith(obstacle);
+    finder.requested(7, true);
+    assertThat(requestsFrom(room)).isEqualTo(obstacle == Obstacle.NONE ? 7 : 0);
+    assertThat(requestsFrom(room(9))).as("the next claim").isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void onlyAnIdleClaimTakesAnOffer(Obstacle obstacle) {
+    ClaimRoom room = startWith(obstacle);
+    AdmissionOffer offer = offer();
+    assertThat(runsAnAdmission(room)).isEqualTo(obstacle == Obstacle.NONE);
+    finder.endOffer();
+    assertThat(offer.await()).as("taken").isEqualTo(obstacle == Obstacle.NONE);
+  }
+
+  @Test
+  void aClaimThatAdmitsRequestsTakesNoOffer() {
+    startEmpty(ALL);
+    finder.requested(7, true);
+    AdmissionOffer offer = offer();
+    NextClaim sent = send(room(9)).orElseThrow();
+    assertThat(sent.requestsFrom()).isEqualTo(7);
+    assertThat(sent.admission()).isNull();
+    assertThat(offer.await()).as("taken").isFalse();
+  }
+
+  /** The finder owns slot 3, and a transaction's slot is its number modulo 256. */
+  @ParameterizedTest
+  @CsvSource({"259, false, 259", "260, false, 0", "260, true, 260"})
+  void aTransactionIsAdmittedIfItIsOwnOrItsSlotIs(long transaction, boolean own, long admitted) {
+    startEmpty(Set.of(3));
+    finder.requested(transaction, own);
+    assertThat(requestsFrom(room(9))).isEqualTo(admitted);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anOfferRunsUnlessIngestHasWithdrawnIt(boolean withdrawn) {
+    startEmpty(ALL);
+    AdmissionOffer offer = offer();
+    if (withdrawn) {
+      assertThat(offer.await()).as("taken").isFalse();
+    }
+    assertThat(runsAnAdmission(room(9))).isEqualTo(!withdrawn);
+  }
+
+  /** Returns the room of the next claim. */
+  private ClaimRoom startWith(Obstacle obstacle) {
+    overdue(obstacle == Obstacle.READY_BACKLOG ? 50 : 0, "acme", 3);
+    start(ALL);
+    if (obstacle != Obstacle.SEARCH) {
+      claim(1);
+    }
+    return room(obstacle == Obstacle.NO_ROOM ? 0 : 9);
+  }
+
+  private AdmissionOffer offer() {
+    AdmissionOffer offer = new AdmissionOffer(new EmptyAdmission());
+    finder.offered(offer);
+    return offer;
+  }
+
+  private long requestsFrom(ClaimRoom room) {
+    return send(room).map(NextClaim::requestsFrom).orElse(0L);
+  }
+
+  private boolean runsAnAdmission(ClaimRoom room) {
+    return send(room).map(NextClaim::admission).isPresent();
+  }
+
+  /** The claim that the finder makes now, if any. */
+  private Optional<NextClaim> send(ClaimRoom room) {
+    List<NextClaim> sent = new ArrayList<>();
+    finder.claim(
+        room,
+        next -> {
+          sent.add(next);
+          return ledger.claims().claimNext("w/" + ++claims, "w", next);
+        });
+    return sent.stream().findFirst();
   }
 
   /** Starts, and answers the first search. */
