@@ -18,7 +18,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.example.Servers.Script;
+import com.example.shop.Fees.AfterCommit;
 import com.example.shop.Shop.Batched;
+import com.example.shop.Shop.CloseBooking;
 import com.example.shop.Shop.Shared;
 import io.escapement.tasks.TaskStatus;
 import jakarta.persistence.EntityManager;
@@ -114,6 +116,28 @@ class SharedTransactionTest {
   @Test
   @Tag("both-boots")
   void aTaskSeesTheWritesOfItsNeighboursAndNoneOfTheirEntities() {
+    assertThat(reusesEntitiesAfter(attempt -> {})).containsOnly(false);
+  }
+
+  /** Scheduling adds a callback for its wake-ups, which holds no entity. */
+  @Test
+  void entitiesAreDetachedAfterATaskThatHasScheduledAnother() {
+    assertThat(
+            reusesEntitiesAfter(attempt -> tasks.schedule(new CloseBooking(newId()), id(newId()))))
+        .containsOnly(false);
+  }
+
+  @Test
+  void entitiesStayAttachedAfterATaskThatHasAddedACallbackOfItsOwn() {
+    assertThat(reusesEntitiesAfter(attempt -> CONTEXT.publishEvent(new AfterCommit(() -> {}))))
+        .containsOnly(true);
+  }
+
+  /**
+   * Runs tasks that load one entity and then run the script, until some have shared a transaction.
+   * Returns whether each of those got the instance of the task before it.
+   */
+  private static List<Boolean> reusesEntitiesAfter(Script script) {
     long booking = bookings.save(new Booking(newId())).id;
     JdbcClient jdbc = CONTEXT.getBean(JdbcClient.class);
     Map<Long, Booking> loadedIn = new ConcurrentHashMap<>();
@@ -131,6 +155,7 @@ class SharedTransactionTest {
                     .query(Integer.class)
                     .single());
           }
+          script.run(attempt);
         };
     while (reused.isEmpty()) {
       List<Long> ids = IntStream.range(0, TASKS).mapToObj(i -> scripted(id -> loads)).toList();
@@ -138,7 +163,7 @@ class SharedTransactionTest {
           status -> ids.forEach(id -> tasks.schedule(new Shared(id), id(id))));
       ids.forEach(id -> awaitState(tasks, Shared.class, id, DONE));
     }
-    assertThat(reused).containsOnly(false);
     assertThat(feesSeen).doesNotContain(0);
+    return reused;
   }
 }
