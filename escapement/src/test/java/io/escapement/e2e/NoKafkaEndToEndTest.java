@@ -163,6 +163,11 @@ class NoKafkaEndToEndTest {
           .toIterable()
           .containsExactlyInAnyOrder("ingest", "dispatcher", "console");
       await().until(() -> get(health + "/metrics").contains("escapement_budget_used_ratio"));
+      assertThat(get(health + "/metrics").lines())
+          .filteredOn(line -> line.startsWith("hikaricp_connections_max"))
+          .as("only ingest's pool is cut to one connection")
+          .anyMatch(line -> line.contains("ingest") && line.endsWith(" 1.0"))
+          .anyMatch(line -> line.contains("dispatcher") && !line.endsWith(" 1.0"));
       assertThat(get(console + "/processes"))
           .contains("runs without Kafka")
           .doesNotContain("No relay");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.zaxxer.hikari.HikariConfig;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.TransactionRunner;
@@ -48,6 +49,17 @@ class ConnectionsPostgresTest {
           .matches(ConnectionFailures::isOutage)
           .hasMessageContaining("PostgreSQL does not answer at " + db.config().url());
       blocker.rollback();
+    }
+  }
+
+  /** HikariCP warns of an idle timeout in a pool that can't shrink. */
+  @Test
+  void onlyAPoolThatCanShrinkHasAShortIdleTimeout() {
+    try (LedgerPool two = Connections.open(db.config().withPoolSize(2), Role.READER, db.meters());
+        LedgerPool one = Connections.open(db.config().withPoolSize(1), Role.INGEST, db.meters())) {
+      assertThat(two.getMinimumIdle()).isOne();
+      assertThat(two.getIdleTimeout()).isEqualTo(Duration.ofSeconds(30).toMillis());
+      assertThat(one.getIdleTimeout()).isEqualTo(new HikariConfig().getIdleTimeout());
     }
   }
 
