@@ -9,13 +9,17 @@ import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.wake.ProcessWakeUps;
 import io.escapement.ledger.wake.WakeUps;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class LedgerIngestPostgresTest {
 
   @RegisterExtension private final TestLedger db = TestLedger.create();
+  private final Map<String, String> tokens = new HashMap<>();
 
   @Test
   void itDecidesEnqueuedRequestsFiresSchedulesAndReportsWithoutKafka() {
@@ -30,6 +34,49 @@ class LedgerIngestPostgresTest {
       await().untilAsserted(() -> assertThat(db.column(processes)).containsExactly("RUNNING"));
     }
     assertThat(db.column(processes)).isEmpty();
+  }
+
+  /** An id is a key and a number. The budget is four tasks, and two may run at a time. */
+  @Test
+  void withoutKafkaTwoWorkersKeepToKeysLimitsAndBudgetsAndNoEventIsStored() {
+    db.execute(
+        """
+        select escapement.set_kafka(false, 'none'), escapement.set_key_mode('work', 'ORDERED'),
+          escapement.set_tenant('acme', 4), escapement.set_dispatch_limit('kind', 'work', 2)""");
+    try (LedgerIngest ingest = new LedgerIngest(db.ingest(), 100, List.of())) {
+      ingest.start();
+      enqueue("a1,a2");
+      assertThat(awaitTasks("one")).containsExactly("a1");
+
+      enqueue("b1,c1,d1");
+      await().until(() -> db.number("select count(*) from escapement.task") >= 4);
+      assertThat(db.column("select event_id from escapement.enqueued"))
+          .as("waits for the budget")
+          .containsExactly("d1");
+      for (int task = 0; task < 3; task++) {
+        List<String> fetched = awaitTasks("two");
+        assertThat(fetched).hasSize(1).isSubsetOf("b1", "c1", "d1");
+        assertThat(fetch("one")).as("at the limit").isEmpty();
+        finish(fetched.getFirst());
+      }
+
+      assertThat(fetch("two")).as("behind a1").isEmpty();
+      finish("a1");
+      assertThat(awaitTasks("two")).containsExactly("a2");
+      finish("a2");
+      assertThat(fetch("two")).isEmpty();
+
+      assertThat(db.column("select state || ' ' || attempt from escapement.task"))
+          .hasSize(5)
+          .containsOnly("DONE 1");
+      assertThat(db.events()).isEmpty();
+      assertThat(db.column("select detail from escapement.audit()")).isEmpty();
+    }
+    db.execute(
+        """
+        select escapement.set_kafka(true, 'none');
+        select escapement.submit('/app', 'e1', 'acme', 'work', '{}', 'e')""");
+    assertThat(db.events()).as("the control").isNotEmpty();
   }
 
   /** The clock stands still, and the job watch sees no work. */
@@ -70,5 +117,35 @@ class LedgerIngestPostgresTest {
       clock.advance(IngestMonitor.STALL);
       assertThat(ingest.report().state()).isEqualTo(ProcessReport.WAITING);
     }
+  }
+
+  private void enqueue(String ids) {
+    db.execute(
+        """
+        select escapement.enqueue('/app', id, 'work', '{}', 'acme', p_subject => left(id, 1))
+        from unnest('{%s}'::text[]) id"""
+            .formatted(ids));
+  }
+
+  private List<String> awaitTasks(String worker) {
+    return await().pollInSameThread().until(() -> fetch(worker), ids -> !ids.isEmpty());
+  }
+
+  /** Returns the ids of the tasks, and keeps their tokens. */
+  private List<String> fetch(String worker) {
+    List<String> ids = new ArrayList<>();
+    for (String row :
+        db.column(
+            "select event_id || ' ' || token from escapement.worker_fetch('%s', 'default', 9)"
+                .formatted(worker))) {
+      String[] idAndToken = row.split(" ", 2);
+      ids.add(idAndToken[0]);
+      tokens.put(idAndToken[0], idAndToken[1]);
+    }
+    return ids;
+  }
+
+  private void finish(String id) {
+    db.execute("select escapement.worker_finish('" + tokens.get(id) + "')");
   }
 }
