@@ -5676,10 +5676,12 @@ function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit i
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 557927cc69dd110c79f06553b26ae06e
+  body 451ace4b6abc540dd46fd0cc29472165
 grant execute to escapement_dispatcher
 comment The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 Workers with the same login, queue and kinds share a cursor, so their names don't matter.
+
+If tasks wait for a limit, the setting escapement.limit_wait has the milliseconds until it may have room.
 
 With p_requests, the claim admits requests first, and so locks the budgets. Then it only claims from
 their tasks and the cursor's lanes, and leaves the rest to the next fetch.

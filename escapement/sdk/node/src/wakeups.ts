@@ -43,8 +43,12 @@ export class WakeUps {
     for (const entry of entries) {
       const waitMs = Number(/:(\d{1,9})$/.exec(entry)?.[1]);
       if (waitMs === 0) this.due();
-      if (waitMs > 0) this.nextDueAt = Math.min(this.nextDueAt, performance.now() + waitMs);
+      if (waitMs > 0) this.dueIn(waitMs);
     }
+  }
+
+  dueIn(ms: number): void {
+    this.nextDueAt = Math.min(this.nextDueAt, performance.now() + ms);
   }
 
   /**

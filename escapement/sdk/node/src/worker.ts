@@ -246,10 +246,14 @@ export class Worker {
         queue === admission?.queue
           ? ["internal_worker_tasks", admission.xact]
           : ["worker_fetch", stop];
-      const rows = await this.call<Fetched>(
-        `select * from escapement.${name}(${literal(this.name)}, ${literal(queue)},` +
-          ` ${limit - found}, array[${kinds.map(literal).join()}], ${last})`,
+      // Without a task, there is still one row for the setting.
+      const all = await this.call<Fetched & { limit_wait: string | null }>(
+        "select t.*, current_setting('escapement.limit_wait', true) as limit_wait" +
+          ` from (select) one left join escapement.${name}(${literal(this.name)}, ${literal(queue)},` +
+          ` ${limit - found}, array[${kinds.map(literal).join()}], ${last}) t on true`,
       );
+      if (all[0]?.limit_wait) this.wakeUps.dueIn(Number(all[0].limit_wait));
+      const rows = all.filter((row) => row.token);
       for (const row of rows) {
         const attempt = new Attempt(row, this.fetchedAt);
         this.held.add(attempt);

@@ -65,6 +65,10 @@ class WakeUps(Listener):
             self._are_due = self._is_new = False
         return taken
 
+    def due_in(self, seconds: float) -> None:
+        with self._lock:
+            self._next_due_at = min(self._next_due_at, time.monotonic() + seconds)
+
     def found_nothing(self) -> None:
         now = time.monotonic()
         earliest = now - (EMPTY_BURST - 1) * EMPTY_FETCH_SECONDS

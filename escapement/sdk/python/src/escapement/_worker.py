@@ -30,12 +30,14 @@ QUIET_SECONDS = 10  # between two warnings about the ledger
 MIN_POLL_SECONDS = 0.01
 MAX_STUCK_FACTOR = 3  # replaced threads, as a multiple of the concurrency
 
-COLUMNS: Final = (
+# Without a task, there is still one row for the setting.
+SELECT: Final = (
     "select token, kind, source, event_id, tenant, subject, data, attempt, tries_left,"
-    " due_at, idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
+    " due_at, idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds,"
+    " current_setting('escapement.limit_wait', true) as limit_wait from (select) one left join"
 )
-FETCH: Final = COLUMNS + " from escapement.worker_fetch(%s, %s, %s, %s::text[], %s)"
-ADMIT: Final = COLUMNS + " from escapement.internal_worker_tasks(%s, %s, %s, %s::text[], %s)"
+FETCH: Final = SELECT + " escapement.worker_fetch(%s, %s, %s, %s::text[], %s) on true"
+ADMIT: Final = SELECT + " escapement.internal_worker_tasks(%s, %s, %s, %s::text[], %s) on true"
 
 
 class Worker:
@@ -282,6 +284,10 @@ class Worker:
                 if name == admitted
                 else self._ledger.call(FETCH, *arguments, stop)
             ):
+                if millis := row.pop("limit_wait"):
+                    self._wake_ups.due_in(int(millis) / 1000)
+                if not row["token"]:
+                    continue
                 attempt = Attempt(row, self._fetched_at)
                 with self._lock:
                     self._held.add(attempt)

@@ -81,6 +81,17 @@ abstract class WakeUpScenarios extends WorkerProtocolScenarios {
   }
 
   @Test
+  void aWorkerFetchesAgainWhenARateLimitHasRoom() throws Exception {
+    listeningWorker(RARE_POLLS);
+    db.execute("select escapement.set_dispatch_limit('kind', 'job', null, 1, '300 ms')");
+    for (int job = 1; job <= 3; job++) {
+      enqueueSilently(job);
+    }
+    admit();
+    assertOneEffectEach(3);
+  }
+
+  @Test
   void forgedWakeUpsDoNoHarmAndAFloodOfThemCausesFewFetches() throws Exception {
     db.execute(
         """

@@ -62,6 +62,8 @@ end $$;
 -- The part of worker_fetch() that finalizes marks, ends what has expired, advances keys, and claims.
 -- Workers with the same login, queue and kinds share a cursor, so their names don't matter.
 --
+-- If tasks wait for a limit, the setting escapement.limit_wait has the milliseconds until it may have room.
+--
 -- With p_requests, the claim admits requests first, and so locks the budgets. Then it only claims from
 -- their tasks and the cursor's lanes, and leaves the rest to the next fetch.
 drop function if exists escapement.internal_worker_tasks(text, text, int, text[]);
@@ -74,6 +76,7 @@ language plpgsql security definer set search_path = escapement, pg_temp
 as $$
 declare
   c_most_expired constant int := 1000;
+  c_least_wait constant int := 10;
   c_workers constant uuid := worker_id(p_kinds::text, p_queue);
   c_channels constant text[] := local_channels();
   c_last constant worker_cursor := (
@@ -88,6 +91,7 @@ declare
   v_expired timestamptz;
   v_started bigint[] := '{}';
   v_leased bigint[] := '{}';
+  v_wait bigint;
   v_nothing text;
   r record;
 begin
@@ -125,14 +129,17 @@ begin
             l.attempt, l.tries_left, l.due_at, l.idempotency_key, l.traceparent, l.baggage,
             l.lease_micros / 1e6::double precision,
             (select date_part('epoch', k.timeout) from kind k where k.name = l.kind))::worker_task as task,
-           l.task_id, (c.progress).cursor
+           l.task_id, (c.progress).cursor, (c.backlog).wait_micros
     from internal_claim(p_worker, p_worker, p_queue, p_kinds, c_channels, '{}',
         (p_limit, null, null, null, null, null, null, null)::claim_room, c_last.cursor, p_requests is null,
         v_started, p_worker => true, p_requests => p_requests) c,
       lateral (select (c.leased).*) l
-    where l.task_id is not null or (c.progress).read_until is not null
+    where l.task_id is not null or (c.progress).read_until is not null or (c.backlog).limit_scope is not null
   loop
-    if r.task_id is null then
+    if r.wait_micros is not null then
+      v_wait := least(v_wait, greatest(r.wait_micros / 1000 + 1, c_least_wait));
+      v_nothing := set_config('escapement.limit_wait', v_wait::text, true);
+    elsif r.task_id is null then
       v_cursor := r.cursor;
     else
       return next r.task;
