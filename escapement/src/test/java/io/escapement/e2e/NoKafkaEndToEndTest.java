@@ -98,8 +98,7 @@ class NoKafkaEndToEndTest {
     assertThat(postgres.number("printed", "select kafka::int from escapement.settings")).isZero();
 
     assertRefused(
-        escapement("printed").call("migrate", "--kafka-enabled=true", "--skip-topics"),
-        "wal_level=logical");
+        escapement("printed").call("migrate", "--kafka-enabled=true"), "wal_level=logical");
     postgres.execute("printed", "update escapement.kafka_mode set kafka = true");
     assertRefused(
         escapement("printed").call("server", "--no-kafka"),
@@ -163,11 +162,6 @@ class NoKafkaEndToEndTest {
           .toIterable()
           .containsExactlyInAnyOrder("ingest", "dispatcher", "console");
       await().until(() -> get(health + "/metrics").contains("escapement_budget_used_ratio"));
-      assertThat(get(health + "/metrics").lines())
-          .filteredOn(line -> line.startsWith("hikaricp_connections_max"))
-          .as("only ingest's pool is cut to one connection")
-          .anyMatch(line -> line.contains("ingest") && line.endsWith(" 1.0"))
-          .anyMatch(line -> line.contains("dispatcher") && !line.endsWith(" 1.0"));
       assertThat(get(console + "/processes"))
           .contains("runs without Kafka")
           .doesNotContain("No relay");

@@ -137,9 +137,18 @@ public final class Migrator {
    * @throws LedgerUnavailableException with the reason and the fix if the change is refused
    */
   public static boolean setKafka(LedgerConfig config, boolean enabled, String slot) {
+    return changeMode(config, "select escapement.set_kafka(?, ?)", enabled, slot);
+  }
+
+  /** Changes nothing, and throws as {@link #setKafka} would if it were to add Kafka. */
+  public static void requireKafkaPossible(LedgerConfig config) {
+    changeMode(config, "begin; select escapement.set_kafka(?, ?); rollback", true, "");
+  }
+
+  private static boolean changeMode(
+      LedgerConfig config, String call, boolean enabled, String slot) {
     try (Connection connection = new Sessions(config).getConnection()) {
-      return Sql.list(connection, Boolean.class, "select escapement.set_kafka(?, ?)", enabled, slot)
-          .getFirst();
+      return Sql.list(connection, Boolean.class, call, enabled, slot).getFirst();
     } catch (SQLException e) {
       if (REFUSED.equals(e.getSQLState())) {
         throw new LedgerUnavailableException(

@@ -133,6 +133,7 @@ public final class Assembly {
       }
       return List.of();
     }
+    Migrator.requireKafkaPossible(config.directLedger()); // or a refusal would leave topics behind
     Set<String> queues = new TreeSet<>(List.of(Kind.DEFAULT_QUEUE));
     Migrator.TopicNeeds needs = Migrator.topicNeeds(config.directLedger());
     queues.addAll(needs.queues());

@@ -45,7 +45,7 @@ final class Listener implements Loop.Body {
   private volatile @Nullable Connection connection;
   private volatile boolean listening;
   private volatile boolean stopping;
-  private boolean reported;
+  private String reported = "";
   private Duration retry = FIRST_RETRY;
 
   /** A connection is checked after each {@code heartbeat}, and must answer within as long. */
@@ -63,13 +63,13 @@ final class Listener implements Loop.Body {
   public Duration runOnce() {
     try (Connection opened =
         Connections.connect(
-            config, "ApplicationName", "escapement listener", "prepareThreshold", "0")) {
+            config, "ApplicationName", "escapement-listener", "prepareThreshold", "0")) {
       connection = opened;
       opened.setNetworkTimeout(Runnable::run, (int) heartbeat.toMillis());
       if (Connections.isPooled(opened) && DirectConnection.sharesSessions(config)) {
         report(
             LedgerUrl.shown(config.url())
-                + " is a pooler in transaction mode; set ledger.direct-url to the address of PostgreSQL itself");
+                + " is a pooler in transaction mode; set ledger.direct-url (in Spring, escapement.ledger.direct-url) to the address of PostgreSQL itself");
         return POOLER_RETRY;
       }
       requirePrimary(opened);
@@ -81,7 +81,10 @@ final class Listener implements Loop.Body {
         requirePrimary(opened);
         // Only now, so that a server that ends each new session is not asked again and again.
         retry = FIRST_RETRY;
-        reported = false;
+        if (!reported.isEmpty()) {
+          LOG.info("notifications are received again");
+          reported = "";
+        }
       }
     } catch (SQLException | RuntimeException e) {
       report(Texts.oneLine(e));
@@ -114,10 +117,10 @@ final class Listener implements Loop.Body {
   }
 
   private void report(String cause) {
-    if (!reported && !stopping) {
+    if (!cause.equals(reported) && !stopping) {
       LOG.info("new tasks are found by polls, because notifications can't be received: {}", cause);
     }
-    reported = true;
+    reported = cause;
   }
 
   @Override

@@ -2,8 +2,10 @@ package io.escapement.ledger.admission;
 
 import static io.escapement.ledger.Requests.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Prelude;
 import io.escapement.ledger.TestLedger;
@@ -83,10 +85,21 @@ class ClaimedAdmissionPostgresTest {
     assertThat(offers).hasSize(1);
   }
 
-  /** If it has committed and lost the answer, the positions fence ingest's call. */
+  @Test
+  void ingestDecidesABatchThatTheServerHasRefusedToADispatcher() {
+    dispatcher =
+        admission -> {
+          admission.rolledBack();
+          return true;
+        };
+    assertThat(db.submit(ingest, due(1))).containsExactly(Decision.ACCEPTED);
+    assertThat(offers).hasSize(1);
+  }
+
+  /** As after a lost answer of its own, ingest must read the positions to learn the outcome. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aBatchIsDecidedOnceAfterADispatcherHasFailed(boolean committed) {
+  void aLostAnswerFailsTheBatch(boolean committed) {
     dispatcher =
         admission -> {
           runWithoutAnswer(admission, committed);
@@ -94,17 +107,13 @@ class ClaimedAdmissionPostgresTest {
         };
     AdmissionBatch batch = batch(request("a").build());
 
-    Admission answer = ingest.admit(batch);
+    assertThatThrownBy(() -> ingest.admit(batch)).isInstanceOf(LedgerException.class);
 
-    assertThat(offers).hasSize(1);
-    assertThat(answer)
-        .isEqualTo(
-            committed
-                ? new Admission.Fenced(List.of(batch.positions().getFirst().partition()))
-                : new Admission.Decided(
-                    List.of(new Admission.Decided.One(Decision.ACCEPTED, null)), List.of()));
-    assertThat(db.number("select count(*) from escapement.task")).isOne();
-    assertThat(db.events()).filteredOn(OutboxEvent.Receipt.class::isInstance).hasSize(1);
+    assertThat(ingest.positions(List.of(batch.positions().getFirst().partition())))
+        .hasSize(committed ? 1 : 0);
+    assertThat(db.events())
+        .filteredOn(OutboxEvent.Receipt.class::isInstance)
+        .hasSize(committed ? 1 : 0);
   }
 
   /** The pauses have only lower bounds, so a slow machine can't fail it. */
@@ -116,7 +125,11 @@ class ClaimedAdmissionPostgresTest {
     }
 
     List<Long> failedNanos = new ArrayList<>();
-    dispatcher = _ -> failedNanos.add(System.nanoTime());
+    dispatcher =
+        admission -> {
+          admission.rolledBack();
+          return failedNanos.add(System.nanoTime());
+        };
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(10))

@@ -34,7 +34,7 @@ class NotificationFaultsPostgresTest {
   private static final String LISTENERS =
       """
       from pg_stat_activity
-      where datname = current_database() and application_name = 'escapement listener'""";
+      where datname = current_database() and application_name = 'escapement-listener'""";
 
   private static EmbeddedDatabase server;
 
