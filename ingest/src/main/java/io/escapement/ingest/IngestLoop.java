@@ -59,6 +59,9 @@ final class IngestLoop implements Loop.Body {
   /** One batch is being decided, and one is waiting. */
   private static final int MAX_PENDING = 2;
 
+  /** How long a small batch stays open while the one before it is decided. */
+  private static final Duration GATHER_LIMIT = Duration.ofMillis(20);
+
   /** Poll timeout while partitions wait for their positions. */
   private static final Duration SHORT_POLL = Duration.ofMillis(10);
 
@@ -77,7 +80,6 @@ final class IngestLoop implements Loop.Body {
   private final LedgerThread ledgerThread = new LedgerThread();
   private final PositionLookup positions;
   private final BatchBuilder batches;
-  private final BatchPace pace;
   private final PendingBatches pending;
   private final RetryDelay retry;
   private final IngestMonitor monitor;
@@ -112,7 +114,6 @@ final class IngestLoop implements Loop.Body {
     this.nanoClock = nanoClock;
     this.retry = new RetryDelay(Duration.ofMillis(100), Duration.ofSeconds(5), nanoClock);
     this.nextOffsetsNanos = nanoClock.getAsLong();
-    this.pace = new BatchPace(config.batchRecords(), nanoClock);
     this.roomRetriedNanos = nanoClock.getAsLong();
     this.consumer = consumer;
     this.pattern = pattern;
@@ -127,7 +128,7 @@ final class IngestLoop implements Loop.Body {
     this.batches = new BatchBuilder(partitions, config.holdTopics(), sharedTopic, delayedTopics);
     this.pending =
         new PendingBatches(
-            partitions, ledgerThread, decider, pace, stats, retry::succeeded, this::failed);
+            partitions, ledgerThread, decider, stats, retry::succeeded, this::failed);
     this.kafka = new KafkaContact(consumer, config.group(), nanoClock);
     this.denied = new DeniedReads(consumer, partitions, sharedTopic, config.group(), nanoClock);
     this.monitor = new IngestMonitor(stats, kafka, denied, nanoClock);
@@ -270,18 +271,18 @@ final class IngestLoop implements Loop.Body {
     }
   }
 
-  /** Polls a batch. */
+  /**
+   * Polls a batch. Most of a small batch's cost does not depend on its size. So if the ledger is
+   * still busy, a small one takes along the records that arrive meanwhile.
+   */
   private List<PartitionBatch> collect() {
-    long pause = pace.pauseNanos();
-    if (pause == 0) {
-      return read(poll(pollTimeout()));
+    List<PartitionBatch> first = read(poll(pollTimeout()));
+    int records = first.stream().mapToInt(part -> part.records().size()).sum();
+    if (first.isEmpty() || 2 * records >= config.batchRecords() || !pending.isRunning()) {
+      return first;
     }
-    LockSupport.parkNanos(pause);
-    // The consumer sent its fetch before the pause, so this poll returns only the earliest records.
-    // A second poll gets the rest, if there are any.
-    List<PartitionBatch> first = read(poll(Duration.ZERO));
-    Duration rest = Duration.ofNanos(pace.intervalNanos() / 4);
-    return first.isEmpty() ? first : PartitionBatch.join(first, read(poll(rest)));
+    pending.oldestEndsWithin(GATHER_LIMIT);
+    return PartitionBatch.join(first, read(poll(Duration.ZERO)));
   }
 
   private List<PartitionBatch> read(ConsumerRecords<byte[], byte[]> polled) {

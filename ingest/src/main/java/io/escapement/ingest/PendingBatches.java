@@ -38,7 +38,6 @@ final class PendingBatches {
   private final Partitions partitions;
   private final LedgerThread ledgerThread;
   private final Decider decider;
-  private final BatchPace pace;
   private final IngestStats stats;
   private final Runnable succeeded;
   private final Consumer<RuntimeException> failed;
@@ -55,28 +54,28 @@ final class PendingBatches {
       Partitions partitions,
       LedgerThread ledgerThread,
       Decider decider,
-      BatchPace pace,
       IngestStats stats,
       Runnable succeeded,
       Consumer<RuntimeException> failed) {
     this.partitions = partitions;
     this.ledgerThread = ledgerThread;
     this.decider = decider;
-    this.pace = pace;
     this.stats = stats;
     this.succeeded = succeeded;
     this.failed = failed;
   }
 
   void submit(List<PartitionBatch> parts, int maxPayloadBytes) {
-    int records = parts.stream().mapToInt(part -> part.records().size()).sum();
-    Callable<BatchResult> decision =
-        pace.submitted(records, decider.prepare(parts, maxPayloadBytes));
+    Callable<BatchResult> decision = decider.prepare(parts, maxPayloadBytes);
     pending.add(new PendingBatch(parts, ledgerThread.submit(decision)));
   }
 
   int size() {
     return pending.size();
+  }
+
+  boolean isRunning() {
+    return !pending.isEmpty() && !pending.getLast().result().isDone();
   }
 
   boolean contains(List<PartitionBatch> parts) {

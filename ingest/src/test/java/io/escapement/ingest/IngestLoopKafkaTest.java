@@ -3,11 +3,15 @@ package io.escapement.ingest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.TestClock;
 import io.escapement.ledger.admission.Decision;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntUnaryOperator;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,6 +46,45 @@ class IngestLoopKafkaTest {
     clock.advance(Duration.ofMillis(1));
     loop.runOnce();
     assertThat(commits).hasValue(1);
+  }
+
+  @Test
+  void aSmallBatchPollsAgainOnlyWhileTheLedgerIsBusy() {
+    AtomicInteger polls = new AtomicInteger();
+    AtomicInteger records = new AtomicInteger();
+    ConsumerHooks counting =
+        new ConsumerHooks() {
+          @Override
+          public void beforePoll(Consumer<byte[], byte[]> consumer) {
+            polls.incrementAndGet();
+          }
+
+          @Override
+          public void polled(ConsumerRecords<?, ?> polled) {
+            records.addAndGet(polled.count());
+          }
+        };
+    IngestLoop loop = fixture.loop(fixture.config(), counting, clock);
+    IntUnaryOperator pollsOfRecord =
+        number -> {
+          fixture.produce(0, fixture.requests(number, 1));
+          while (records.get() < number) {
+            polls.set(0);
+            loop.runOnce();
+          }
+          return polls.get();
+        };
+    pollsOfRecord.applyAsInt(1);
+    fixture.awaitEachDecidedOnce(1);
+    loop.runOnce(); // its poll outlasts the first batch's thread
+
+    try (OwnerSession other = new OwnerSession(fixture.database())) {
+      other.run("begin; select from budget for update");
+      assertThat(pollsOfRecord.applyAsInt(2)).as("an idle ledger").isOne();
+      assertThat(pollsOfRecord.applyAsInt(3)).as("a busy one").isEqualTo(2);
+      other.run("rollback");
+    }
+    fixture.awaitEachDecidedOnce(3);
   }
 
   @Test
