@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class CommitPace {
 
-  /** At most 100 batches a second; only a very large one takes several transactions. */
-  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  /** At most 40 batches a second; only a very large one takes several transactions. */
+  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   /**
    * The broker needs a moment to write the last transaction's markers. It delays a transaction that

@@ -9,8 +9,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CommitPaceTest {
 
   @ParameterizedTest
-  @CsvSource({"1, 9", "7, 3", "9, 2", "200, 2"})
-  void transactionsBeginTenMillisecondsApartAndLeaveTimeForMarkers(long took, long pause) {
+  @CsvSource({"1, 24", "22, 3", "24, 2", "200, 2"})
+  void transactionsBegin25MillisecondsApartAndLeaveTimeForMarkers(long took, long pause) {
     assertThat(CommitPace.pauseNanos(MILLISECONDS.toNanos(took)))
         .isEqualTo(MILLISECONDS.toNanos(pause));
   }
