@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -109,7 +108,7 @@ public final class HandlerPool {
             threadLimit,
             0,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
+            new TurnQueue(),
             body -> {
               Thread thread = new Thread(body, "escapement-handler-" + number.incrementAndGet());
               thread.setDaemon(true);
