@@ -4857,10 +4857,9 @@ comment p_tasks, with null in place of each task that the session's login may no
 function escapement.has_all_rights(p_kind text)
   returns TABLE(yes boolean)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (pg_has_role(SESSION_USER, 'escapement_ingest'::name, 'member'::text) OR (EXISTS ( SELECT FROM ( VALUES (has_all_rights.p_kind), (("left"(has_all_rights.p_kind, strpos(has_all_rights.p_kind, '.'::text)) || '*'::text))) p(pattern) WHERE ( SELECT (kind_grant.may_enqueue AND kind_grant.may_claim AND (kind_grant.source IS NULL)) FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (kind_grant.pattern = p.pattern))))) OR (EXISTS ( SELECT FROM escapement.application_login WHERE ((application_login.login = SESSION_USER) AND (application_login.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_all_rights.p_kind))) AND (NOT (EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (NOT (kind_grant.may_enqueue AND kind_grant.may_claim)))))))))); END
-comment A cheap check for the usual ways to have all rights for a kind: an operator has granted the kind
-or its first word, or the login belongs to the kind's owner and has lost no right. It has no
-settings of its own, so that it is inlined.
+  BEGIN ATOMIC SELECT ((EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (kind_grant.pattern = has_all_rights.p_kind) AND kind_grant.may_enqueue AND kind_grant.may_claim AND (kind_grant.source IS NULL)))) OR (EXISTS ( SELECT FROM escapement.application_login WHERE ((application_login.login = SESSION_USER) AND (application_login.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_all_rights.p_kind))) AND (NOT (EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (NOT (kind_grant.may_enqueue AND kind_grant.may_claim)))))))))); END
+comment Two further ways: an operator has granted the kind by its name, or the login belongs to the kind's
+owner and has lost no right.
 
 function escapement.has_expired(p_expires_at timestamp with time zone, p_uncertain boolean, p_record_due timestamp with time zone, p_now timestamp with time zone)
   returns boolean
@@ -4868,6 +4867,14 @@ function escapement.has_expired(p_expires_at timestamp with time zone, p_uncerta
   RETURN ((p_expires_at <= p_now) AND (NOT (p_uncertain AND (p_record_due IS NOT NULL))))
 comment Whether a waiting task has expired. A record in doubt is looked up first, so that a crash does
 not park it.
+
+function escapement.has_prefix_rights(p_kind text)
+  returns TABLE(yes boolean)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT (pg_has_role(SESSION_USER, 'escapement_ingest'::name, 'member'::text) OR (EXISTS ( SELECT FROM escapement.kind_grant g WHERE ((g.login = SESSION_USER) AND (g.pattern = ("left"(has_prefix_rights.p_kind, strpos(has_prefix_rights.p_kind, '.'::text)) || '*'::text)) AND g.may_enqueue AND g.may_claim AND ((g.source IS NULL) OR (g.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_prefix_rights.p_kind)))))))); END
+comment The most usual way to have all rights for a kind: a grant for its first word, by an operator or for
+the kind's owner. Each table that a check names costs time, even if it is not read. So the checks
+come in stages. This one and the next have no settings of their own, so that they are inlined.
 
 function escapement.has_right(p_right text, p_kind text)
   returns boolean
@@ -5304,7 +5311,7 @@ function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claime
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 8ecc4446b0405b802c2cd358b89ed5ba
+  body 27bdb914609fa1fad805a61b690670fb
 grant execute to escapement_dispatcher
 comment internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
 so this statement is as small as possible. With p_worker, the next fetch finds the mark.
@@ -6414,8 +6421,8 @@ function escapement.may_use_kind(p_right text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body d44acb6b6ff0180c1fd4d806cdae2b2a
-comment has_right(), but it tries the cheaper has_all_rights() first.
+  body a582798cd60ff1affd82db5a9f74ae4b
+comment has_right(), but it tries the cheaper checks first.
 
 function escapement.may_use_source(p_source text)
   returns boolean
@@ -6675,6 +6682,12 @@ function escapement.out_of_turn(p_requests escapement.enqueued[])
 comment The ids of the requests that must not be decided yet. Each would overtake an earlier request that
 is not in p_requests and has the same key or the same identity. A transaction may be cancelling
 the latter.
+
+function escapement.outbox_stores_events()
+  returns TABLE(yes boolean)
+  language sql, stable, parallel unsafe
+  BEGIN ATOMIC SELECT kafka_mode.kafka FROM escapement.kafka_mode; END
+comment Whether the writer stores events. If not, a caller may skip building all but the hints. It is inlined.
 
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
@@ -8389,7 +8402,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 440089084b424ba81e9f210f365d979e
+  body b87f379852538d09f8ca90b5e516acea
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -8726,7 +8739,7 @@ function escapement.write_outbox()
   returns trigger
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 8c3a1a79f4a1b56426861412c129dd7e
+  body 266f361eb41c8283a96b4455d71c0afd
 comment The outbox's writer. Hints also become wake-ups. Without Kafka, nothing is stored.
 
 A transaction that admits and then claims sets escapement.admitted to an empty array. Hints are then

@@ -90,7 +90,7 @@ begin
   from task t
   where id = p_task and may_complete(t, p_attempt, p_claimed_at, clock_timestamp())
     and p_began = transaction_timestamp()
-    and (select yes or has_right('claim', kind) from has_all_rights(kind))
+    and (select yes or may_use_kind('claim', kind) from has_prefix_rights(kind))
   for update skip locked;
   if not found then
     perform internal_mark(array[p_task], array[p_attempt], array[p_claimed_at], array[p_effect],

@@ -62,17 +62,25 @@ begin
   return found;
 end $$;
 
--- A cheap check for the usual ways to have all rights for a kind: an operator has granted the kind
--- or its first word, or the login belongs to the kind's owner and has lost no right. It has no
--- settings of its own, so that it is inlined.
-create or replace function escapement.has_all_rights(p_kind text) returns table (yes boolean)
+-- The most usual way to have all rights for a kind: a grant for its first word, by an operator or for
+-- the kind's owner. Each table that a check names costs time, even if it is not read. So the checks
+-- come in stages. This one and the next have no settings of their own, so that they are inlined.
+create or replace function escapement.has_prefix_rights(p_kind text) returns table (yes boolean)
 language sql stable begin atomic
   select pg_has_role(session_user, 'escapement_ingest', 'member')
     or exists (
-      -- With "pattern in (…)", PostgreSQL 15 reads all grants of the login.
-      select from (values (p_kind), (left(p_kind, strpos(p_kind, '.')) || '*')) p(pattern)
-      where (select may_enqueue and may_claim and source is null from escapement.kind_grant
-             where login = session_user and pattern = p.pattern))
+      select from escapement.kind_grant g
+      where login = session_user and pattern = left(p_kind, strpos(p_kind, '.')) || '*' and may_enqueue and may_claim
+        and (g.source is null or g.source = (select source from escapement.kind_declaration where kind = p_kind)));
+end;
+
+-- Two further ways: an operator has granted the kind by its name, or the login belongs to the kind's
+-- owner and has lost no right.
+create or replace function escapement.has_all_rights(p_kind text) returns table (yes boolean)
+language sql stable begin atomic
+  select exists (
+      select from escapement.kind_grant
+      where login = session_user and pattern = p_kind and may_enqueue and may_claim and source is null)
     or exists (
       select from escapement.application_login
       where login = session_user and source = (select source from escapement.kind_declaration where kind = p_kind)
@@ -98,7 +106,7 @@ begin
                         and d.source <> g.source and not may_use_source(d.source)));
 end $$;
 
--- has_right(), but it tries the cheaper has_all_rights() first.
+-- has_right(), but it tries the cheaper checks first.
 create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
@@ -107,7 +115,10 @@ begin
   if pg_has_role(session_user, 'escapement_ingest', 'member') then
     return true; -- without setting up a statement
   end if;
-  perform from has_all_rights(p_kind) where yes;
+  perform from has_prefix_rights(p_kind) where yes;
+  if not found then
+    perform from has_all_rights(p_kind) where yes;
+  end if;
   return found or has_right(p_right, p_kind);
 end $$;
 
