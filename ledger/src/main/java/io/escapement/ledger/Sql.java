@@ -10,12 +10,8 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
-import java.sql.Types;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +19,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -37,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs SQL. One call is one READ COMMITTED transaction with the pool's role and timeouts. It is
- * sent in one piece, with its commit, so a frozen process holds no locks. Arguments are bound in
- * order by their Java types, collections by {@link #array}; {@link RowMapper} converts the rows.
+ * sent in one piece, with its commit, so a frozen process holds no locks. {@link SqlArguments}
+ * binds the arguments, and {@link RowMapper} converts the rows.
  *
  * <p>A call that ended in a deadlock, a serialization failure or a duplicate key, because another
  * was faster, was rolled back as a whole. It is repeated up to {@value #MAX_CALLS} times in all.
@@ -58,10 +53,6 @@ public final class Sql {
   /** Finds a function's name. A name after a quote is skipped, because it is a setting. */
   private static final Pattern FUNCTION = Pattern.compile("(?<!')escapement\\.(\\w+)");
 
-  /** SQLSTATEs of a server that is lost, shuts down or is read-only. */
-  private static final Pattern UNREACHABLE =
-      Pattern.compile("08...|57P0.|" + Connections.READ_ONLY);
-
   private static final ScopedValue<Consumer<String>> WAKE_UPS = ScopedValue.newInstance();
 
   /** The line break ends a comment in the call. */
@@ -78,14 +69,13 @@ public final class Sql {
 
   private final String settings;
   private final String commit;
-
-  /** When the first of the latest failures to reach the database occurred; 0 if there is none. */
-  private final AtomicLong unreachableSinceNanos = new AtomicLong();
+  private final Reachability reachability;
 
   Sql(DataSource source, MeterRegistry registry) {
     this.source = source;
     this.registry = registry;
     this.pool = poolOf(source);
+    this.reachability = new Reachability(pool);
     this.settings = pool == null ? "" : pool.transactions().of(pool.role());
     this.commit = settings().commit();
   }
@@ -166,7 +156,7 @@ public final class Sql {
                 + settings
                 + call
                 + commit)) {
-      if (Arrays.stream(arguments).anyMatch(one -> one == null || one instanceof Duration)) {
+      if (SqlArguments.hasUntyped(arguments)) {
         // For a server-side prepared statement with untyped arguments, the driver sends the
         // statement separately from those before it. That would be a second round trip.
         statement.unwrap(PGStatement.class).setPrepareThreshold(0);
@@ -214,7 +204,7 @@ public final class Sql {
       try {
         T result = transaction.run(connection);
         ended = true;
-        unreachableSinceNanos.set(0);
+        reachability.answered();
         return result;
       } catch (RuntimeException e) {
         if (e.getCause() instanceof SQLException cause && ConnectionFailures.isOutage(cause)) {
@@ -227,7 +217,7 @@ public final class Sql {
         }
       }
     } catch (SQLException e) {
-      noteReachable(e);
+      reachability.failed(e);
       throw pool == null ? e : ConnectionFailures.explainOutage(pool.config(), e);
     }
   }
@@ -243,23 +233,8 @@ public final class Sql {
         result);
   }
 
-  private void noteReachable(SQLException e) {
-    if (e instanceof SQLTransientConnectionException) {
-      unreachableSinceNanos.compareAndSet(0, System.nanoTime() | 1);
-    } else if (UNREACHABLE.matcher(String.valueOf(e.getSQLState())).matches()) {
-      unreachableSinceNanos.compareAndSet(0, System.nanoTime() | 1);
-      if (pool != null) {
-        // The other connections lead to the same server. New ones find the primary.
-        pool.evictAll();
-      }
-    } else {
-      unreachableSinceNanos.set(0);
-    }
-  }
-
   Duration unreachableFor() {
-    long since = unreachableSinceNanos.get();
-    return since == 0 ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - since);
+    return reachability.unreachableFor();
   }
 
   /** Expects exactly one row. */
@@ -305,7 +280,7 @@ public final class Sql {
       boolean takesWakeUps,
       @Nullable Object[] arguments)
       throws SQLException {
-    bindAll(statement, first == null ? 0 : first.bind(statement), arguments);
+    SqlArguments.bindAll(statement, first == null ? 0 : first.bind(statement), arguments);
     // They are closed with the statement.
     List<ResultSet> results = new ArrayList<>();
     for (boolean query = statement.execute();
@@ -342,7 +317,7 @@ public final class Sql {
   public static void execute(
       Connection connection, String statements, @Nullable Object... arguments) throws SQLException {
     try (PreparedStatement prepared = connection.prepareStatement(statements)) {
-      bindAll(prepared, 0, arguments);
+      SqlArguments.bindAll(prepared, 0, arguments);
       prepared.execute();
     }
   }
@@ -385,42 +360,5 @@ public final class Sql {
   public static String functionIn(String sql) {
     Matcher called = FUNCTION.matcher(sql);
     return called.find() ? called.group(1) : sql;
-  }
-
-  /** Binds the parameters after the first {@code bound} ones; returns how many are bound then. */
-  public static int bindAll(PreparedStatement statement, int bound, @Nullable Object[] arguments)
-      throws SQLException {
-    for (int i = 0; i < arguments.length; i++) {
-      bind(statement, bound + i + 1, arguments[i]);
-    }
-    return bound + arguments.length;
-  }
-
-  private static void bind(PreparedStatement statement, int index, @Nullable Object argument)
-      throws SQLException {
-    switch (argument) {
-      case null -> statement.setNull(index, Types.NULL);
-      case Instant instant -> statement.setObject(index, instant.atOffset(ZoneOffset.UTC));
-      // ISO 8601 without days, whose length depends on the session's time zone.
-      case Duration duration -> statement.setObject(index, duration.toString(), Types.OTHER);
-      case SqlArray array -> {
-        Collection<? extends @Nullable Object> all = array.values();
-        if (all == null) {
-          statement.setNull(index, Types.ARRAY, "_" + array.type());
-          return;
-        }
-        // The driver sends only arrays of these Java types in binary form.
-        Object[] values =
-            switch (array.type()) {
-              case "bytea" -> all.toArray(byte[][]::new);
-              case "text" -> all.toArray(String[]::new);
-              case "int4" -> all.toArray(Integer[]::new);
-              case "int8" -> all.toArray(Long[]::new);
-              default -> all.toArray();
-            };
-        statement.setArray(index, statement.getConnection().createArrayOf(array.type(), values));
-      }
-      default -> statement.setObject(index, argument);
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.escapement.ledger.admission;
 import io.escapement.ledger.LedgerException;
 import io.escapement.ledger.Prelude;
 import io.escapement.ledger.Sql;
+import io.escapement.ledger.SqlArguments;
 import io.escapement.ledger.wake.WakeUps;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -100,7 +101,7 @@ final class ClaimedAdmission {
 
     @Override
     public int bind(PreparedStatement statement) throws SQLException {
-      return Sql.bindAll(statement, 0, arguments);
+      return SqlArguments.bindAll(statement, 0, arguments);
     }
 
     @Override
