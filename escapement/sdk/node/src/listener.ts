@@ -23,6 +23,8 @@ export interface Subscriber {
   connected(): void;
   /** Once for each outage. */
   failed?(error: unknown): void;
+  /** After an outage, when a new connection has answered a heartbeat. */
+  recovered?(): void;
   /** The address is a pooler's, so the listener has ended. */
   pooled?(): void;
   /** Asked after each heartbeat and failure. False ends the listener. */
@@ -114,6 +116,7 @@ export class Listener {
         await ask(IS_WRITABLE);
         // Only now, so that a server that ends each new session is not asked in a tight loop.
         this.retryMs = LISTENER.firstRetryMs;
+        if (this.reported) this.subscriber.recovered?.();
         this.reported = false;
       } while (this.subscriber.isNeeded?.() !== false);
     } catch (error) {

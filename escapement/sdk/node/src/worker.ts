@@ -112,6 +112,9 @@ export class Worker {
     if ((await this.call("select where to_regnamespace('escapement') is null")).length > 0) {
       throw new Error("this database has no ledger; check its name, or run escapement migrate");
     }
+    if ((await this.call("select where current_setting('transaction_read_only') = 'on'")).length) {
+      throw new Error("this database is read-only; connect to the primary, not to a standby");
+    }
     const kinds = new Map<string, string[]>();
     for (const kind of this.tasks.kinds.values()) {
       if (!kind.handler) continue;
@@ -148,6 +151,7 @@ export class Worker {
         this.endSleep?.();
       },
       failed: (error) => this.warn(`polls until it can listen for wake-ups: ${String(error)}`),
+      recovered: () => this.info("listens for wake-ups again"),
       pooled: () =>
         this.info("polls behind a pooler; for wake-ups, set directUrl to PostgreSQL's own address"),
     });

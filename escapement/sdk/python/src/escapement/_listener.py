@@ -57,6 +57,9 @@ class Listener:
     def failed(self, error: Exception) -> None:
         """Once for each outage."""
 
+    def recovered(self) -> None:
+        """After an outage, when a new connection has answered a heartbeat."""
+
     def pooled(self) -> None:
         """The address is a pooler's, so the listener has ended."""
 
@@ -121,6 +124,8 @@ class Listener:
             while self._receive(heartbeat_at):
                 pass
             self._ask(IS_WRITABLE)
+            if self._reported:
+                self.recovered()
             # Only now, so that a server that ends each new session is not asked in a tight loop.
             self._retry, self._reported = FIRST_RETRY_SECONDS, False
             if not self.is_needed():

@@ -110,5 +110,8 @@ class WakeUps(Listener):
     def failed(self, error: Exception) -> None:
         log.warning("polls until it can listen for wake-ups: %s", error)
 
+    def recovered(self) -> None:
+        log.info("listens for wake-ups again")
+
     def pooled(self) -> None:
         log.info("polls behind a pooler; for wake-ups, set direct_url to PostgreSQL's own address")

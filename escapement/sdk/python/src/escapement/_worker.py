@@ -147,6 +147,8 @@ class Worker:
             raise ValueError(
                 "this database has no ledger; check its name, or run escapement migrate"
             )
+        if self._ledger.call("select 1 where current_setting('transaction_read_only') = 'on'"):
+            raise ValueError("this database is read-only; connect to the primary, not to a standby")
         kinds: dict[str, list[str]] = {}
         for name in self._handlers:
             with self._ledger.transaction() as connection:

@@ -157,6 +157,7 @@ abstract class WakeUpScenarios extends WorkerProtocolScenarios {
       JavaProcess.signal("CONT", silent);
     }
     assertThat(awaitListeners(1)).doesNotContain("" + silent);
+    awaitLog(worker, "listens for wake-ups again");
   }
 
   @Test

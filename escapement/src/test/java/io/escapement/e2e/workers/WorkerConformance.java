@@ -84,7 +84,9 @@ abstract class WorkerConformance extends WakeUpScenarios {
             "jdbc:" + url(),
             "remove jdbc:",
             url().replaceFirst("[^/]*$", "postgres"),
-            "has no ledger");
+            "has no ledger",
+            url() + "?options=-cdefault_transaction_read_only%3Don",
+            "connect to the primary");
     for (Map.Entry<String, String> wrong : reasons.entrySet()) {
       Tool worker = start(wrong.getKey());
       assertThat(worker.process().waitFor()).isOne();
