@@ -168,7 +168,8 @@ class NoKafkaEndToEndTest {
       Result status = escapement(DATABASE).call("status");
       assertThat(status.out()).startsWith("All is well.").contains("Kafka: not used");
       for (String[] doctor :
-          List.of(new String[] {"doctor"}, new String[] {"doctor", "--part=server"})) {
+          List.of(
+              new String[] {"doctor"}, new String[] {"doctor", "--part=server", "--no-kafka"})) {
         Result found = escapement(DATABASE).call(doctor);
         assertThat(found.exit()).as(found.toString()).isZero();
         assertThat(found.out()).doesNotContain("Kafka", "relay", "wal_", "slot");

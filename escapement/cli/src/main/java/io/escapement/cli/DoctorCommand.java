@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -45,6 +46,11 @@ final class DoctorCommand extends ConfiguredCommand {
         Group.RELAY,
         Group.DISPATCHER,
         Group.CONSOLE);
+  }
+
+  @Override
+  protected void addOptions(CommandSpec ownSpec) {
+    addNoKafka(ownSpec, "Check for PostgreSQL alone, also before the ledger exists.");
   }
 
   @Override

@@ -287,6 +287,17 @@ class TaskCommandsEndToEndTest {
   }
 
   @Test
+  void statusPrintsTenOfAProblemAndCountsTheRest() {
+    db.execute(
+        """
+        select escapement.set_tenant('t' || n, 9), escapement.pause('tenant', 't' || n)
+        from generate_series(1, 12) n""");
+    String status = run("status").out();
+    assertThat(status.lines().filter(line -> line.contains(" is paused"))).hasSize(10);
+    assertThat(status).contains("and 2 more [PAUSED]; --json lists all");
+  }
+
+  @Test
   void statusPrintsTheCommandThatEndsAPause() throws Exception {
     String tenant = "-o'neil $HOME \\n";
     schedule("other-", tenant.replace("'", "''"), 1);

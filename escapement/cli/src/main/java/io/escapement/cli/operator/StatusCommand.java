@@ -23,6 +23,7 @@ import io.escapement.ledger.operations.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,6 +42,7 @@ public final class StatusCommand extends ConfiguredCommand {
 
   private static final int LOOK = 3;
   private static final int ACT = 4;
+  private static final int MOST_OF_A_PROBLEM = 10;
   private static final long WATCH_MILLIS = 2_000;
   private static final String CLEAR = "\033[H\033[2J";
 
@@ -111,7 +113,19 @@ public final class StatusCommand extends ConfiguredCommand {
   }
 
   private void print(Status status) {
-    status.problems().forEach(problem -> print(problem, status.readAt()));
+    Map<String, Integer> counts = new LinkedHashMap<>();
+    for (Problem problem : status.problems()) {
+      if (counts.merge(problem.problem(), 1, Integer::sum) <= MOST_OF_A_PROBLEM) {
+        print(problem, status.readAt());
+      }
+    }
+    counts.forEach(
+        (problem, count) -> {
+          if (count > MOST_OF_A_PROBLEM) {
+            print(
+                "and %d more [%s]; --json lists all".formatted(count - MOST_OF_A_PROBLEM, problem));
+          }
+        });
     print(
         status.problems().isEmpty() ? "All is well." : ProblemGroup.summary(status.problems()), "");
     print(backlog(status));
