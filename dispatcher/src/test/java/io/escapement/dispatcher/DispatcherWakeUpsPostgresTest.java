@@ -151,6 +151,45 @@ class DispatcherWakeUpsPostgresTest {
     assertThat(wakeUps.offer(Set.of("work", "unknown"), new Offered("select 1/0; "))).isFalse();
   }
 
+  /** One driver admits the whole batch, and hints the task of the other queue. */
+  @Test
+  void aBatchThatIsAdmittedByAClaimWakesAnotherQueue() {
+    fixture.db.execute("select escapement.define_kind('far', 'elsewhere')");
+    Offered both =
+        new Offered(
+            """
+            select set_config('escapement.admitted', '{}', true);
+            select escapement.submit('/app', 'near', 'acme', 'work', 'x'),
+              escapement.submit('/app', 'far', 'acme', 'far', 'x');""");
+    await().until(() -> wakeUps.offer(Set.of("work"), both));
+
+    awaitDone("first", "near");
+    await().until(() -> heard.stream().anyMatch(line -> line.matches("tasks elsewhere [\\d:]+")));
+    assertThat(fixture.db.column("select left(events, 11) from escapement.outbox"))
+        .containsOnlyOnce("D\telsewhere");
+  }
+
+  @Test
+  void thePublicStartListens() {
+    String listeners =
+        """
+        select count(*) from pg_stat_activity
+        where datname = current_database() and application_name = 'escapement-listener'""";
+    unsubscribe.run();
+    dispatcher.close();
+    await().until(() -> fixture.db.number(listeners) == 0);
+
+    dispatcher =
+        Dispatcher.start(
+            fixture.config(),
+            new Handlers(List.of(DispatcherFixture.handler(Task::data))),
+            new Channels(List.of()),
+            fixture.db.meters());
+    await().until(() -> fixture.db.number(listeners) == 1);
+    dispatcher.close();
+    await().until(() -> fixture.db.number(listeners) == 0);
+  }
+
   @Test
   void aRecordWaitsForTheBudgetsInIngestAndNotInTheDispatcher() {
     IngestLedger ingest = fixture.db.ingest();

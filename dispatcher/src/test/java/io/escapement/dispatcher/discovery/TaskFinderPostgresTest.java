@@ -46,7 +46,9 @@ class TaskFinderPostgresTest {
     NONE,
     READY_BACKLOG,
     SEARCH,
-    NO_ROOM
+    NO_ROOM,
+    MANY_TENANTS,
+    MANY_HINTS
   }
 
   private record EmptyAdmission() implements Prelude {
@@ -448,6 +450,12 @@ class TaskFinderPostgresTest {
     start(ALL);
     if (obstacle != Obstacle.SEARCH) {
       claim(1);
+    }
+    if (obstacle == Obstacle.MANY_TENANTS || obstacle == Obstacle.MANY_HINTS) {
+      for (int task = 1; task <= 9; task++) {
+        String tenant = obstacle == Obstacle.MANY_TENANTS ? "t" + task : "acme";
+        finder.hint(new Hint(task, tenant, 3, Instant.now().minusSeconds(60)));
+      }
     }
     return room(obstacle == Obstacle.NO_ROOM ? 0 : 9);
   }

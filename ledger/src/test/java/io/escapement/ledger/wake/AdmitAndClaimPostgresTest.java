@@ -10,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,7 +103,47 @@ class AdmitAndClaimPostgresTest {
     sql.run("commit; begin");
     claim(xact, ROOM, "null");
     assertThat(sql.run(timeout)).containsExactly("10s");
+    assertThat(sql.run("show tcp_user_timeout"))
+        .containsExactly(OS.LINUX.isCurrentOs() ? "5000" : "0");
     sql.run("commit");
+  }
+
+  /** Only the rounds of a whole claim isolate a worker's suspects. */
+  @Test
+  void aTaskThatHasLostItsLeaseTakesNoShortcut() {
+    String needsNoLanes =
+        """
+        select need_no_lanes(('default', null, '{local}', '{}', null), '%s', array(select id from task))"""
+            .formatted(ROOM);
+    db.submit(db.ingest(), request("a").build());
+    assertThat(sql.run(needsNoLanes)).as("the control").containsExactly("t");
+
+    sql.run(FETCH + "; update task set lease_until = now() - interval '1 second'");
+    sql.run("select worker_fetch('w', 'default', 0); update task set due_at = now()");
+    assertThat(sql.run("select state from task")).containsExactly("SCHEDULED");
+    assertThat(sql.run(needsNoLanes)).containsExactly("f");
+  }
+
+  /** The shortcut keeps no lane, so nothing else would find the task again. */
+  @Test
+  void aLimitThatIsAddedDuringTheShortcutCausesASearch() {
+    String search =
+        """
+        select (progress).search_micros
+        from internal_claim('w', 'w', 'default', null, '{local}', '{}', '%s',
+          '({},f,,,,,now,,,,,)', false, array(select id from task where attempt = 0))
+        where (progress).read_until is not null"""
+            .formatted(ROOM);
+    sql.run(
+        """
+        begin; select set_dispatch_limit('kind', 'work', 1);
+        create or replace function need_no_lanes(f claim_filter, p_room claim_room, p_tasks bigint[])
+        returns boolean language sql return true;
+        select submit('/app', 'a', 'acme', 'work', 'a')""");
+    assertThat(sql.run(search)).as("the control").containsExactly((String) null);
+    sql.run("select submit('/app', 'b', 'acme', 'work', 'b')");
+    assertThat(sql.run(search)).containsExactly("0");
+    sql.run("rollback");
   }
 
   @Test

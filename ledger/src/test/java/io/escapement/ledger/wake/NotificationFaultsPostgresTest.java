@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.escapement.embedded.EmbeddedDatabase;
+import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.MigratedServer;
 import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.TestLedger;
 import io.escapement.ledger.TestPgBouncer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -190,6 +194,24 @@ class NotificationFaultsPostgresTest {
 
     assertThat(heard).isEmpty();
     await().until(() -> sql.number("select count(*) " + LISTENERS) == 0);
+  }
+
+  @Test
+  void onAStandbyItListensOnlyAfterThePromotion(@TempDir Path directory) throws Exception {
+    Path data = directory.resolve("data");
+    EmbeddedDatabase.start(data, 0).close();
+    Files.createFile(data.resolve("standby.signal"));
+    try (EmbeddedDatabase standby = EmbeddedDatabase.start(data, 0)) {
+      LedgerConfig config = LedgerConfig.of(standby.jdbcUrl("postgres"), "postgres", "");
+      Listener listener = new Listener(config, Duration.ofSeconds(10), heard::add);
+      assertThat(Stream.generate(listener::runOnce).limit(3).map(Duration::toMillis))
+          .containsExactly(100L, 200L, 400L);
+      assertThat(heard).isEmpty();
+
+      subscribe(new ProcessWakeUps(config));
+      standby.execute("postgres", "select pg_promote()");
+      await().until(() -> heard.contains("listening"));
+    }
   }
 
   @Test

@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.escapement.ledger.LedgerConfig;
 import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.Sql;
 import io.escapement.ledger.TestLedger;
+import io.escapement.ledger.TestPgBouncer;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,9 +52,7 @@ class WaitOnConnectionPostgresTest {
         returns table (state text, result bytea, failure text) language sql
         as $$ select case when nextval('public.polls') >= 1000 then 'DONE' else 'RUNNING' end, null::bytea, null $$""");
     connection = db.connection();
-    Tasks tasks = JdbcTasks.builder("shop").build().on(connection);
-    waiting =
-        new FutureTask<>(() -> tasks.awaitResult(Pack.class, 1, String.class, Duration.ofHours(1)));
+    waitOn(connection);
   }
 
   @ParameterizedTest
@@ -103,6 +105,31 @@ class WaitOnConnectionPostgresTest {
     await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);
     db.execute("select setval('public.polls', 1000)");
     waiting.get();
+  }
+
+  @Tag("long")
+  @Test
+  void itDoesNotListenOnASessionThatAPoolerLends() throws Exception {
+    try (TestPgBouncer bouncer =
+            TestPgBouncer.inFrontOf(db.config()).set("default_pool_size", "1").start();
+        Connection pooled = connect(bouncer.pooled(db.config()));
+        Connection next = connect(bouncer.pooled(db.config()))) {
+      waitOn(pooled);
+      start(false);
+      assertThat(column(next, CHANNELS)).isEmpty();
+      db.execute("select setval('public.polls', 1000)");
+      waiting.get();
+    }
+  }
+
+  private static Connection connect(LedgerConfig to) throws SQLException {
+    return DriverManager.getConnection(to.url(), to.user(), to.password());
+  }
+
+  private void waitOn(Connection own) {
+    Tasks tasks = JdbcTasks.builder("shop").build().on(own);
+    waiting =
+        new FutureTask<>(() -> tasks.awaitResult(Pack.class, 1, String.class, Duration.ofHours(1)));
   }
 
   private Thread start(boolean virtual) {

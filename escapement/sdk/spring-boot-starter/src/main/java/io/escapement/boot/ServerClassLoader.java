@@ -38,7 +38,7 @@ final class ServerClassLoader extends ClassLoader {
    * Logs, meters, wake-ups, and the types that Kafka passes to SASL providers, of which a JVM has
    * one set.
    */
-  private static final Pattern SHARED =
+  static final Pattern SHARED =
       Pattern.compile(
           "(org.slf4j|io.micrometer)\\..*|org.apache.kafka.common.security.\\w+.(AuthenticateCallbackHandler"
               + "|SaslExtensions|(Sasl|Scram)ExtensionsCallback|OAuthBearerToken(Callback)?)"
