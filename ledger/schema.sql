@@ -5667,12 +5667,10 @@ order, and only those of kinds that the login may claim. It leaves out paused ta
 function escapement.internal_wake_ingest(p_requests escapement.request[])
   returns void
   language plpgsql, volatile, parallel unsafe
-  set enable_seqscan=off
-  set jit=off
   set search_path=escapement, pg_temp
-  body b21bcc02d69781a8e0fec410695aee96
-comment Wakes ingest for new requests, and the queues in which a few of them are due. Over all sessions,
-it does so 100 times a second at most, in bursts of five. Beyond that ingest is not idle, and polls.
+  body 38220b5e5162b3c15350b63fe2537fde
+comment Calls wake_for_requests() 100 times a second at most over all sessions, in bursts of five. Beyond that
+ingest is not idle, and polls. Every enqueue pays for this check, so it has no planner settings.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_requests bigint DEFAULT NULL::bigint)
   returns SETOF escapement.worker_task
@@ -8540,6 +8538,15 @@ function escapement.waits_in_route(t escapement.task, p_queue text, p_kind text,
   language sql, immutable, parallel safe
   RETURN (((t).queue = p_queue) AND ((t).kind = p_kind) AND ((t).channel = p_channel) AND (((t).due_at >= p_from) AND ((t).due_at <= p_until)) AND ((t).state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND ((t).bytes >= 0))
 comment Whether a task of a route waits, and is due from p_from to p_until. "bytes" selects the index task_route.
+
+function escapement.wake_for_requests(p_requests escapement.request[], p_ahead bigint)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body b0de6ddc449c0c31513510e25442dd63
+comment Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is as below.
 
 function escapement.wake_lanes(p_tenants text[], p_ended boolean)
   returns void

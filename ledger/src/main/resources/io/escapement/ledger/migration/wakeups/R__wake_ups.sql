@@ -139,27 +139,33 @@ begin
   end if;
 end $$;
 
--- Wakes ingest for new requests, and the queues in which a few of them are due. Over all sessions,
--- it does so 100 times a second at most, in bursts of five. Beyond that ingest is not idle, and polls.
-create or replace function escapement.internal_wake_ingest(p_requests escapement.request[]) returns void
+-- Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is as below.
+create or replace function escapement.wake_for_requests(p_requests escapement.request[], p_ahead bigint) returns void
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  c_line constant text := concat_ws(' ', 'requests', pg_current_xact_id(), (
+    select string_agg(distinct (select queue from kind where name = r.kind), ' ')
+    from unnest(p_requests) r where r.due <= r.issued and cardinality(p_requests) <= 8));
+begin
+  if c_line is distinct from current_setting('escapement.last_wake_up', true) then
+    perform set_config('escapement.last_wake_up', c_line, true),
+      setval('next_wake_up',
+        to_micros(clock_timestamp()) + 10000 + case when p_ahead between 0 and 40000 then p_ahead else 0 end),
+      add_wake_up(c_line, 'requests ' || pg_current_xact_id());
+  end if;
+end $$;
+
+-- Calls wake_for_requests() 100 times a second at most over all sessions, in bursts of five. Beyond that
+-- ingest is not idle, and polls. Every enqueue pays for this check, so it has no planner settings.
+create or replace function escapement.internal_wake_ingest(p_requests escapement.request[]) returns void
+language plpgsql set search_path = escapement, pg_temp as $$
 declare
   -- Negative while the rate is below its limit. Much too large after the clock was set back.
   c_ahead constant bigint :=
     pg_sequence_last_value('next_wake_up') - (date_part('epoch', clock_timestamp()) * 1e6)::bigint;
-  v_line text;
 begin
-  if c_ahead between 40000 and 1000000 then
-    return;
-  end if;
-  v_line := concat_ws(' ', 'requests', pg_current_xact_id(), (
-    select string_agg(distinct (select queue from kind where name = r.kind), ' ')
-    from unnest(p_requests) r where r.due <= r.issued and cardinality(p_requests) <= 8));
-  if v_line is distinct from current_setting('escapement.last_wake_up', true) then
-    perform set_config('escapement.last_wake_up', v_line, true),
-      setval('next_wake_up',
-        to_micros(clock_timestamp()) + 10000 + case when c_ahead between 0 and 40000 then c_ahead else 0 end),
-      add_wake_up(v_line, 'requests ' || pg_current_xact_id());
+  if (c_ahead between 40000 and 1000000) is not true then
+    perform wake_for_requests(p_requests, c_ahead);
   end if;
 end $$;
 
