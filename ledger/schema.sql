@@ -4459,7 +4459,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body ab4e2b8a51f47df66207723e3769495b
+  body a8e658ee7228947cb21850811afee224
 comment Checks and inserts requests that have one source and time of issue, in their order.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
@@ -5663,14 +5663,6 @@ grant execute to escapement_dispatcher
 comment The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
 the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
 order, and only those of kinds that the login may claim. It leaves out paused tasks.
-
-function escapement.internal_wake_ingest(p_requests escapement.request[])
-  returns void
-  language plpgsql, volatile, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 38220b5e5162b3c15350b63fe2537fde
-comment Calls wake_for_requests() 100 times a second at most over all sessions, in bursts of five. Beyond that
-ingest is not idle, and polls. Every enqueue pays for this check, so it has no planner settings.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_requests bigint DEFAULT NULL::bigint)
   returns SETOF escapement.worker_task
@@ -7626,7 +7618,7 @@ function escapement.retry(p_task bigint, p_attempt integer, p_reason text DEFAUL
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 6c3ab2411642d4b0c0fb768dea285fe0
+  body 83ac1dc3b97919bde71667c86343f2da
 grant execute to escapement_operator
 comment Runs a quarantined or failed task again. p_attempt is the task's attempt as the caller has seen it.
 
@@ -8539,14 +8531,14 @@ function escapement.waits_in_route(t escapement.task, p_queue text, p_kind text,
   RETURN (((t).queue = p_queue) AND ((t).kind = p_kind) AND ((t).channel = p_channel) AND (((t).due_at >= p_from) AND ((t).due_at <= p_until)) AND ((t).state = ANY (ARRAY['SCHEDULED'::escapement.task_state, 'UNKNOWN'::escapement.task_state])) AND ((t).bytes >= 0))
 comment Whether a task of a route waits, and is due from p_from to p_until. "bytes" selects the index task_route.
 
-function escapement.wake_for_requests(p_requests escapement.request[], p_ahead bigint)
+function escapement.wake_ingest(p_requests escapement.request[], p_ahead bigint)
   returns void
   language plpgsql, volatile, parallel unsafe
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body b0de6ddc449c0c31513510e25442dd63
-comment Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is as below.
+  body 886ce926c0641aba5db149406520101a
+comment Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is wake_ups_ahead().
 
 function escapement.wake_lanes(p_tenants text[], p_ended boolean)
   returns void
@@ -8571,6 +8563,15 @@ function escapement.wake_time(next_at timestamp with time zone, now timestamp wi
   language sql, stable, parallel unsafe
   RETURN LEAST(next_at, (now + '24:00:00'::interval))
 comment When to look at a schedule next. At least daily, because the rules of its zone may change.
+
+function escapement.wake_ups_ahead()
+  returns bigint
+  language sql, volatile, parallel unsafe
+  RETURN (COALESCE(pg_sequence_last_value('escapement.next_wake_up'::regclass), (0)::bigint) - ((date_part('epoch'::text, clock_timestamp()) * ('1000000'::numeric)::double precision))::bigint)
+comment Over all sessions, ingest is woken 100 times a second at most, in bursts of five. Beyond that it is
+not idle, and polls. This says by how many microseconds the wake-ups are ahead of that rate: from
+40,000 on, none is sent. It is much too large after the clock was set back. Every enqueue calls it, so
+it is inlined.
 
 function escapement.wake_waiters(p_tasks bigint[])
   returns void

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which commits send which wake-ups. */
 class WakeUpsPostgresTest {
@@ -85,6 +87,16 @@ class WakeUpsPostgresTest {
                 select from_micros(last_value) - enqueued_at between '10 milliseconds' and '1 minute'
                 from next_wake_up, enqueued order by id desc limit 1"""))
         .containsExactly("t");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-5000, 10000", "38000, 48000", "39800, 239800"})
+  void onlyABusyLedgerWaitsLongerForItsNextWakeUp(long aheadMicros, long nextMicros) {
+    long before = sql.number("select to_micros(clock_timestamp())");
+    sql.run("select wake_ingest('{}', %d)".formatted(aheadMicros));
+    long after = sql.number("select to_micros(clock_timestamp())");
+    assertThat(sql.number("select last_value from next_wake_up") - nextMicros)
+        .isBetween(before, after);
   }
 
   @Test

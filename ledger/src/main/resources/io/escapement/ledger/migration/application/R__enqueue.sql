@@ -81,7 +81,7 @@ declare
   v_key_hashes bigint[];
   v_replacement_times timestamptz[];
   v_fault text;
-  v_nothing text;
+  v_ahead bigint;
   f record;
 begin
   perform require_source(r.source);
@@ -116,7 +116,10 @@ begin
          max_attempts, content_type, value, traceparent, baggage, v_key_hashes[ord],
          coalesce(v_replacement_times[ord], clock_timestamp())
   from unnest(p_requests);
-  v_nothing := internal_wake_ingest(p_requests); -- unlike "perform", an assignment needs no plan
+  v_ahead := wake_ups_ahead();
+  if v_ahead not between 40000 and 1000000 then
+    perform wake_ingest(p_requests, v_ahead);
+  end if;
 end $$;
 
 -- Requests work in the caller's transaction. After a commit, ingest decides the request like a

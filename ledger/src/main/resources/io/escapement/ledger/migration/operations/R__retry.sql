@@ -80,7 +80,7 @@ begin
     values (i.namespace, i.event_id, i.tenant, i.kind, i.subject, now(), t.max_attempts,
       i.content_type, i.value, coalesce(enqueued_key_hash(k, i.subject), t.record_key), t.id, t.schedule, now())
     returning event_id into copy_id;
-    perform internal_wake_ingest('{}');
+    perform wake_ingest('{}', wake_ups_ahead());
   end if;
   perform record_action('retry', p_task || '/' || coalesce(p_attempt::text, ''), p_reason,
     concat_ws(' as ', result, copy_id));

@@ -139,33 +139,29 @@ begin
   end if;
 end $$;
 
--- Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is as below.
-create or replace function escapement.wake_for_requests(p_requests escapement.request[], p_ahead bigint) returns void
+-- Over all sessions, ingest is woken 100 times a second at most, in bursts of five. Beyond that it is
+-- not idle, and polls. This says by how many microseconds the wake-ups are ahead of that rate: from
+-- 40,000 on, none is sent. It is much too large after the clock was set back. Every enqueue calls it, so
+-- it is inlined.
+create or replace function escapement.wake_ups_ahead() returns bigint
+language sql volatile
+return coalesce(pg_sequence_last_value('escapement.next_wake_up'), 0) - (date_part('epoch', clock_timestamp()) * 1e6)::bigint;
+
+-- Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is wake_ups_ahead().
+create or replace function escapement.wake_ingest(p_requests escapement.request[], p_ahead bigint) returns void
 language plpgsql set search_path = escapement, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   c_line constant text := concat_ws(' ', 'requests', pg_current_xact_id(), (
     select string_agg(distinct (select queue from kind where name = r.kind), ' ')
     from unnest(p_requests) r where r.due <= r.issued and cardinality(p_requests) <= 8));
+  c_ahead constant bigint := case when p_ahead between 0 and 40000 then p_ahead else 0 end;
+  -- A request that comes just as the rate allows one shows a busy ledger, which needs few wake-ups.
+  c_step constant int := case when c_ahead > 39500 then 200000 else 10000 end;
 begin
   if c_line is distinct from current_setting('escapement.last_wake_up', true) then
     perform set_config('escapement.last_wake_up', c_line, true),
-      setval('next_wake_up',
-        to_micros(clock_timestamp()) + 10000 + case when p_ahead between 0 and 40000 then p_ahead else 0 end),
+      setval('next_wake_up', to_micros(clock_timestamp()) + c_ahead + c_step),
       add_wake_up(c_line, 'requests ' || pg_current_xact_id());
-  end if;
-end $$;
-
--- Calls wake_for_requests() 100 times a second at most over all sessions, in bursts of five. Beyond that
--- ingest is not idle, and polls. Every enqueue pays for this check, so it has no planner settings.
-create or replace function escapement.internal_wake_ingest(p_requests escapement.request[]) returns void
-language plpgsql set search_path = escapement, pg_temp as $$
-declare
-  -- Negative while the rate is below its limit. Much too large after the clock was set back.
-  c_ahead constant bigint :=
-    pg_sequence_last_value('next_wake_up') - (date_part('epoch', clock_timestamp()) * 1e6)::bigint;
-begin
-  if (c_ahead between 40000 and 1000000) is not true then
-    perform wake_for_requests(p_requests, c_ahead);
   end if;
 end $$;
 

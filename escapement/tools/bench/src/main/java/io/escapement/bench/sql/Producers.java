@@ -26,7 +26,7 @@ public final class Producers implements AutoCloseable {
     }
   }
 
-  /** Without wake-ups, the ledger's function that sends them is replaced by an empty one. */
+  /** Without wake-ups, the ledger's check of their rate is a constant that allows none. */
   public void sendWakeUps(boolean send) {
     sql.number("wake_ups", send);
   }

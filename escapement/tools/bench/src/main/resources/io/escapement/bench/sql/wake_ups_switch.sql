@@ -1,13 +1,12 @@
 create temporary table waking as
-select pg_get_functiondef('escapement.internal_wake_ingest'::regproc) as definition;
+select pg_get_functiondef('escapement.wake_ups_ahead'::regproc) as definition;
 
 create function pg_temp.send_wake_ups(p_send boolean) returns int language plpgsql as $$
 begin
   if p_send then
     execute (select definition from waking);
   else
-    create or replace function escapement.internal_wake_ingest(p_requests escapement.request[])
-    returns void language plpgsql as 'begin end';
+    create or replace function escapement.wake_ups_ahead() returns bigint language sql return 50000;
   end if;
   return 0;
 end $$
