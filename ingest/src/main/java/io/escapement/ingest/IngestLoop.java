@@ -166,7 +166,7 @@ final class IngestLoop implements Loop.Body {
       }
       if (pending.size() < MAX_PENDING) {
         partitions.resume();
-        submit(collect());
+        collect().forEach(this::submit);
       } else if (!pending.oldestEndsWithin(POLL_TIMEOUT)) {
         partitions.pause();
         poll(Duration.ZERO);
@@ -273,16 +273,17 @@ final class IngestLoop implements Loop.Body {
 
   /**
    * Polls a batch. Most of a small batch's cost does not depend on its size. So if the ledger is
-   * still busy, a small one takes along the records that arrive meanwhile.
+   * still busy, a small one takes along the records that arrive meanwhile, if they fit.
    */
-  private List<PartitionBatch> collect() {
+  private List<List<PartitionBatch>> collect() {
     List<PartitionBatch> first = read(poll(pollTimeout()));
-    int records = first.stream().mapToInt(part -> part.records().size()).sum();
-    if (first.isEmpty() || 2 * records >= config.batchRecords() || !pending.isRunning()) {
-      return first;
+    boolean small =
+        2 * PartitionBatch.recordsIn(first) < config.batchRecords() && budget.isHardlyUsed();
+    if (first.isEmpty() || !small || !pending.isRunning()) {
+      return List.of(first);
     }
     pending.oldestEndsWithin(GATHER_LIMIT);
-    return PartitionBatch.join(first, read(poll(Duration.ZERO)));
+    return PartitionBatch.join(first, read(poll(Duration.ZERO)), config.batchRecords());
   }
 
   private List<PartitionBatch> read(ConsumerRecords<byte[], byte[]> polled) {

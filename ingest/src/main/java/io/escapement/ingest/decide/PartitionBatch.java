@@ -25,12 +25,20 @@ public record PartitionBatch(
     return new TopicPartition(advance.partition().topic(), advance.partition().partition());
   }
 
-  /** Joins two polls into one batch. */
-  public static List<PartitionBatch> join(List<PartitionBatch> first, List<PartitionBatch> second) {
+  public static int recordsIn(List<PartitionBatch> batch) {
+    return batch.stream().mapToInt(part -> part.records().size()).sum();
+  }
+
+  /** Joins two polls into one batch, or returns both if that would have too many records. */
+  public static List<List<PartitionBatch>> join(
+      List<PartitionBatch> first, List<PartitionBatch> second, int mostRecords) {
+    if (recordsIn(first) + recordsIn(second) > mostRecords) {
+      return List.of(first, second);
+    }
     Map<TopicPartition, PartitionBatch> joined = new LinkedHashMap<>();
     first.forEach(part -> joined.put(part.partition(), part));
     second.forEach(part -> joined.merge(part.partition(), part, PartitionBatch::followedBy));
-    return List.copyOf(joined.values());
+    return List.of(List.copyOf(joined.values()));
   }
 
   /** If the partition's state has changed, the records before the change don't count. */

@@ -38,6 +38,11 @@ public final class PollBudget implements Deserializer<byte[]> {
     maxValueBytes = maxPayloadBytes;
   }
 
+  /** Whether the last poll has read so little that a whole further one may share its batch. */
+  public boolean isHardlyUsed() {
+    return used < BYTES / 16;
+  }
+
   /** Reads a value. */
   @Override
   public byte @Nullable [] deserialize(String topic, Headers headers, @Nullable ByteBuffer value) {

@@ -8,6 +8,7 @@ import io.escapement.ledger.admission.PositionAdvance.WhenFull;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,35 @@ class PartitionBatchTest {
     assertThat(split("AB")).containsExactly("A 3-6", "B 6-99");
     assertThat(split("abC")).containsExactly("ab 3-11", "C 11-99");
     assertThat(split("")).containsExactly(" 3-99");
+  }
+
+  @Test
+  void twoPollsAreJoinedOnlyIfTheirRecordsFitIntoOneBatch() {
+    List<PartitionBatch> first = poll(3, 5);
+    List<PartitionBatch> second = poll(5, 8);
+
+    assertThat(PartitionBatch.join(first, second, 4)).containsExactly(first, second);
+    assertThat(PartitionBatch.join(first, second, 5))
+        .singleElement()
+        .satisfies(
+            joined -> {
+              assertThat(joined.getFirst().advance()).isEqualTo(poll(3, 8).getFirst().advance());
+              assertThat(joined)
+                  .flatExtracting(PartitionBatch::records)
+                  .extracting(ConsumerRecord::offset)
+                  .containsExactly(3L, 4L, 5L, 6L, 7L);
+            });
+  }
+
+  private static List<PartitionBatch> poll(long from, long to) {
+    PartitionKey partition = new PartitionKey("topic", new UUID(0, 1), 0);
+    return List.of(
+        new PartitionBatch(
+            LongStream.range(from, to)
+                .mapToObj(at -> new ConsumerRecord<>("topic", 0, at, new byte[0], new byte[0]))
+                .toList(),
+            new PositionAdvance(partition, from, to, null, WhenFull.REJECT),
+            1));
   }
 
   private static List<String> split(String letters) {
