@@ -38,7 +38,8 @@ final class TurnQueue extends LinkedBlockingQueue<Runnable> {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
       synchronized (this) {
-        if (idle.remove(next)) {
+        if (next.cancel(false)) {
+          idle.removeIf(CompletableFuture::isCancelled);
           throw e;
         }
       }
