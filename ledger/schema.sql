@@ -4459,7 +4459,7 @@ function escapement.enqueue_requests(p_requests escapement.request[])
   language plpgsql, volatile, parallel unsafe
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a8e658ee7228947cb21850811afee224
+  body 1d22d0d4d1c1b66354c02d0a24064a29
 comment Checks and inserts requests that have one source and time of issue, in their order.
 
 function escapement.enqueued_key_hash(k escapement.kind, subject text)
@@ -8537,7 +8537,7 @@ function escapement.wake_ingest(p_requests escapement.request[], p_ahead bigint)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 886ce926c0641aba5db149406520101a
+  body da3931db7c128c936ba23e26da3cdefd
 comment Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is wake_ups_ahead().
 
 function escapement.wake_lanes(p_tenants text[], p_ended boolean)
@@ -8579,6 +8579,17 @@ function escapement.wake_waiters(p_tasks bigint[])
   set search_path=escapement, pg_temp
   body 47264fc703abf8f7bbf9bf8f2d9b4487
 comment Wakes those who wait for these tasks. They know a reused id without its suffix.
+
+function escapement.wake_waiters_if_quiet(p_task bigint)
+  returns void
+  language plpgsql, volatile, parallel unsafe
+  set enable_bitmapscan=off
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 96fd1ff8a765632780ecedcdda7c7862
+comment Wakes those who wait for a marked task, if nothing else runs in its queue. Otherwise that is left to
+the next fetch, which wakes for many tasks at once.
 
 function escapement.walk_lanes(f escapement.claim_filter, p_lookups integer, INOUT c escapement.claim_cursor, OUT lanes escapement.due_lane[])
   returns record
@@ -8722,7 +8733,7 @@ function escapement.worker_finish(p_token text, p_result text DEFAULT NULL::text
   returns void
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body eff8c719829b4c5c2488d8afd91317fa
+  body 0a709e4d282f5f83ea0771fcb67e01f3
 grant execute to escapement_dispatcher
 comment Completes a task in the transaction that has its writes. Raises an error if the token is stale, so
 that this transaction can't commit. p_result is stored for task_result().

@@ -77,6 +77,7 @@ class WakeUpsPostgresTest {
         select enqueue('/app', setval('next_wake_up', to_micros(clock_timestamp() + '%s'))::text,
           'work', 'a', 'acme')""";
     sql.run(enqueue.formatted("1 second"));
+    sql.run("select wake_ingest('{}', 100000)"); // as an operator's retry does
     assertThat(heard.take()).isEmpty();
 
     sql.run(enqueue.formatted("1 hour"));
@@ -90,7 +91,7 @@ class WakeUpsPostgresTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"-5000, 10000", "38000, 48000", "39800, 239800"})
+  @CsvSource({"-5000, 10000", "38000, 48000", "39900, 239900"})
   void onlyABusyLedgerWaitsLongerForItsNextWakeUp(long aheadMicros, long nextMicros) {
     long before = sql.number("select to_micros(clock_timestamp())");
     sql.run("select wake_ingest('{}', %d)".formatted(aheadMicros));
@@ -256,6 +257,27 @@ class WakeUpsPostgresTest {
       ends.pause(Duration.ofHours(1));
     }
     assertThat(line).doesNotContain(sql.run("select end_token('/app', 'a')").getFirst());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 1, 1", "true, 2, 0", "false, 1, 0"})
+  void aWorkersCompletionWakesWaitersIfNothingElseRuns(boolean awaited, int running, int wakeUps)
+      throws SQLException {
+    sql.run(
+        "select submit('/app', 'a', 'acme', 'work', 'a'), submit('/app', 'b', 'acme', 'work', 'b')");
+    String[] task =
+        sql.run(
+                "select token || ' ' || end_token(source, event_id) from worker_fetch('w', 'default', %d)"
+                    .formatted(running))
+            .getFirst()
+            .split(" ", -1);
+    heard.take();
+
+    sql.run(
+        "select setval('awaited_at', %s); select worker_finish('%s')"
+            .formatted(awaited ? "to_micros(clock_timestamp())" : "1", task[0]));
+
+    assertThat(heard.take()).hasSize(wakeUps).isSubsetOf("ends " + task[1]);
   }
 
   @Test

@@ -117,7 +117,7 @@ begin
          coalesce(v_replacement_times[ord], clock_timestamp())
   from unnest(p_requests);
   v_ahead := wake_ups_ahead();
-  if v_ahead not between 40000 and 1000000 then
+  if v_ahead not between 40000 and 1000000 then -- saves the call
     perform wake_ingest(p_requests, v_ahead);
   end if;
 end $$;

@@ -156,9 +156,9 @@ declare
     from unnest(p_requests) r where r.due <= r.issued and cardinality(p_requests) <= 8));
   c_ahead constant bigint := case when p_ahead between 0 and 40000 then p_ahead else 0 end;
   -- A request that comes just as the rate allows one shows a busy ledger, which needs few wake-ups.
-  c_step constant int := case when c_ahead > 39500 then 200000 else 10000 end;
+  c_step constant int := case when c_ahead > 39800 then 200000 else 10000 end;
 begin
-  if c_line is distinct from current_setting('escapement.last_wake_up', true) then
+  if p_ahead not between 40000 and 1000000 and c_line is distinct from current_setting('escapement.last_wake_up', true) then
     perform set_config('escapement.last_wake_up', c_line, true),
       setval('next_wake_up', to_micros(clock_timestamp()) + c_ahead + c_step),
       add_wake_up(c_line, 'requests ' || pg_current_xact_id());

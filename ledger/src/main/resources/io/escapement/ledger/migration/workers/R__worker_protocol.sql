@@ -43,6 +43,21 @@ begin
 end $$;
 grant execute on function escapement.worker_heartbeat to escapement_dispatcher;
 
+-- Wakes those who wait for a marked task, if nothing else runs in its queue. Otherwise that is left to
+-- the next fetch, which wakes for many tasks at once.
+create or replace function escapement.wake_waiters_if_quiet(p_task bigint) returns void
+language plpgsql set search_path = escapement, pg_temp
+  set enable_seqscan = off set enable_bitmapscan = off set jit = off
+as $$
+begin
+  perform from task
+  where queue = (select queue from task where id = p_task) and state = 'CLAIMED' and lease_until > now() and id <> p_task
+  order by lease_until desc limit 1;
+  if not found then
+    perform wake_waiters(array[p_task]);
+  end if;
+end $$;
+
 -- Completes a task in the transaction that has its writes. Raises an error if the token is stale, so
 -- that this transaction can't commit. p_result is stored for task_result().
 create or replace function escapement.worker_finish(p_token text, p_result text default null) returns void
@@ -61,6 +76,9 @@ begin
   v_nothing := internal_mark_one(c.task, c.attempt, c.claimed_at, c_result, now(), null, true);
   -- The task stays locked until the commit, and a locked task's lease can't be ended.
   v_nothing := limit_idle();
+  if ends_are_awaited() then
+    v_nothing := wake_waiters_if_quiet(c.task);
+  end if;
 end $$;
 grant execute on function escapement.worker_finish to escapement_dispatcher;
 
