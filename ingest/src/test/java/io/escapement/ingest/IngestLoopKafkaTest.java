@@ -74,7 +74,7 @@ class IngestLoopKafkaTest {
           }
           return polls.get();
         };
-    pollsOfRecord.applyAsInt(1);
+    var _ = pollsOfRecord.applyAsInt(1);
     fixture.awaitEachDecidedOnce(1);
     loop.runOnce(); // its poll outlasts the first batch's thread
 
