@@ -8537,7 +8537,7 @@ function escapement.wake_ingest(p_requests escapement.request[], p_ahead bigint)
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body da3931db7c128c936ba23e26da3cdefd
+  body 135912ff443ff9775f68d2414e609061
 comment Wakes ingest for new requests, and the queues in which a few of them are due. p_ahead is wake_ups_ahead().
 
 function escapement.wake_lanes(p_tenants text[], p_ended boolean)

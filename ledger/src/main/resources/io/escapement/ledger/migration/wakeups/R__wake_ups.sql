@@ -155,7 +155,7 @@ declare
     select string_agg(distinct (select queue from kind where name = r.kind), ' ')
     from unnest(p_requests) r where r.due <= r.issued and cardinality(p_requests) <= 8));
   c_ahead constant bigint := case when p_ahead between 0 and 40000 then p_ahead else 0 end;
-  -- A request that comes just as the rate allows one shows a busy ledger, which needs few wake-ups.
+  -- If this request came within 0.2 ms after the limit allowed a wake-up, the ledger is busy. Then pause longer.
   c_step constant int := case when c_ahead > 39800 then 200000 else 10000 end;
 begin
   if p_ahead not between 40000 and 1000000 and c_line is distinct from current_setting('escapement.last_wake_up', true) then
