@@ -5737,13 +5737,6 @@ function escapement.is_held(p_held escapement.lane[], p_tenant text, p_kind text
   body 9bcc90c0b0f751ef896555e22ea1e6a0
 comment Whether the tasks of a tenant, kind and channel are held. A null tenant asks about all tenants.
 
-function escapement.is_held_by_schedule(t escapement.task)
-  returns boolean
-  language plpgsql, stable, parallel unsafe
-  set search_path=escapement, pg_temp
-  body 3f6fe717574dc8b22252d1a6f4b3e712
-comment Not inlined, or each claim would set up its plan.
-
 function escapement.is_held_open(p_task bigint, p_queue text, p_kind text, p_channel text, p_due timestamp with time zone)
   returns boolean
   language plpgsql, stable, parallel unsafe
@@ -8297,7 +8290,7 @@ comment The limits of some tasks. A task has at most three.
 function escapement.task_obstacle(t escapement.task, k escapement.kind, c escapement.channel, p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_now timestamp with time zone)
   returns TABLE(obstacle text)
   language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND escapement.is_held_by_schedule(t))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text WHEN (((t).record_due IS NOT NULL) AND ((t).state = 'SCHEDULED'::escapement.task_state) AND (((t).key_hash IS NOT NULL) OR (EXISTS ( SELECT FROM escapement.refused_topic))) AND escapement.record_waits(t)) THEN 'RECORD_WAITS'::text ELSE NULL::text END AS "case"; END
+  BEGIN ATOMIC SELECT CASE WHEN (((t).state > 'UNKNOWN'::escapement.task_state) OR ((t).due_at IS NULL)) THEN 'NOT_CLAIMABLE'::text WHEN ((t).due_at > p_now) THEN 'NOT_DUE'::text WHEN escapement.is_named(p_pauses, (t).queue, (t).tenant, (t).kind, (t).channel) THEN 'PAUSED'::text WHEN (((t).attempt >= 2000000000) OR (NOT escapement.serves((t).kind, (t).channel, p_kinds, p_channels, ((c).contract = 'TRANSACTIONAL'::text))) OR (((t).key_hash IS NOT NULL) AND escapement.is_replaced(t)) OR (((t).schedule IS NOT NULL) AND (EXISTS ( SELECT FROM escapement.holding_schedule(task_obstacle.t) holding_schedule(holding_schedule))))) THEN 'NOT_CLAIMABLE'::text WHEN (((t).attempt > 0) AND (p_max_lost IS NOT NULL) AND ((t).record_due IS NULL) AND (escapement.lost_leases((t).id) > p_max_lost)) THEN 'SUSPECT'::text WHEN (((k).routing = 'PREFERENCE'::text) AND ((escapement.preference_of((t).intent_id, (t).channel)).enabled IS NOT TRUE)) THEN 'PREFERENCE_OFF'::text WHEN escapement.has_expired((t).expires_at, (t).uncertain, (t).record_due, p_now) THEN 'TTL_EXPIRED'::text WHEN ((t).uncertain AND ((c).contract = 'IDEMPOTENT'::text) AND (((t).first_sent_at + (c).key_retention) <= (p_now + (c).timeout))) THEN 'KEY_EXPIRED'::text WHEN (((t).record_due IS NOT NULL) AND ((t).state = 'SCHEDULED'::escapement.task_state) AND (((t).key_hash IS NOT NULL) OR (EXISTS ( SELECT FROM escapement.refused_topic))) AND escapement.record_waits(t)) THEN 'RECORD_WAITS'::text ELSE NULL::text END AS "case"; END
 comment Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), the
 observation that ends or parks it, or RECORD_WAITS. The obstacle is null if it can be leased.
 

@@ -62,13 +62,6 @@ create or replace function escapement.has_expired(p_expires_at timestamptz, p_un
 language sql immutable parallel safe
 return p_expires_at <= p_now and not (p_uncertain and p_record_due is not null);
 
--- Not inlined, or each claim would set up its plan.
-create or replace function escapement.is_held_by_schedule(t escapement.task) returns boolean
-language plpgsql stable set search_path = escapement, pg_temp as $$
-begin
-  return exists (select from holding_schedule(t));
-end $$;
-
 -- Why a task can't be leased, apart from limits and locks: a reason of lease_tasks(), the
 -- observation that ends or parks it, or RECORD_WAITS. The obstacle is null if it can be leased.
 create or replace function escapement.task_obstacle(t escapement.task, k escapement.kind,
@@ -84,7 +77,7 @@ begin atomic
     when t.attempt >= 2000000000 -- before the attempt numbers overflow
       or not escapement.serves(t.kind, t.channel, p_kinds, p_channels, c.contract = 'TRANSACTIONAL')
       or t.key_hash is not null and escapement.is_replaced(t)
-      or t.schedule is not null and escapement.is_held_by_schedule(t)
+      or t.schedule is not null and exists (select from escapement.holding_schedule(t))
       then 'NOT_CLAIMABLE'
     -- A record for Kafka runs no code that could have killed its process.
     when t.attempt > 0 and p_max_lost is not null and t.record_due is null
