@@ -124,7 +124,11 @@ public final class Migrator {
               Sql.execute(connection, ACT_AS_OWNER);
               return LedgerInstall.run(connection);
             });
-    int applied = installed > 0 ? installed : converted + migrate(config, SqlScript.migrations());
+    int applied = installed + converted;
+    // Flyway takes a second to find that it has nothing to do.
+    if (installed == 0 && !schema.pending().isEmpty()) {
+      applied += migrate(config, SqlScript.migrations());
+    }
     return new Result(
         applied,
         ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldGrants)));

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.ref.SoftReference;
 import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -39,10 +40,15 @@ record SqlScript(String name, String text) {
       LISTED.stream().map(SqlScript::withoutFolder).toList();
 
   static final Comparator<SqlScript> MIGRATION_ORDER =
-      Comparator.comparingInt(SqlScript::version).thenComparing(SqlScript::description);
+      Comparator.comparingInt(SqlScript::version)
+          .thenComparingInt(SqlScript::position)
+          .thenComparing(SqlScript::description);
 
   /** Not allowed in a transaction, and not needed while all parts are stopped. */
   private static final Pattern CONCURRENTLY = Pattern.compile("(?i)(?<=\\bindex)\\s+concurrently");
+
+  /** A start needs them several times. */
+  private static volatile SoftReference<List<SqlScript>> packaged = new SoftReference<>(null);
 
   private static final Pattern FUNCTION =
       Pattern.compile(
@@ -62,7 +68,12 @@ record SqlScript(String name, String text) {
 
   /** In the order in which they are applied. */
   static List<SqlScript> migrations() {
-    return in("migration").stream().sorted(MIGRATION_ORDER).toList();
+    List<SqlScript> scripts = packaged.get();
+    if (scripts == null) {
+      scripts = in("migration").stream().sorted(MIGRATION_ORDER).toList();
+      packaged = new SoftReference<>(scripts);
+    }
+    return scripts;
   }
 
   /** The text of a file whose path is relative to this class. */
@@ -145,7 +156,7 @@ record SqlScript(String name, String text) {
     return String.join(
         "\n",
         "-- " + name,
-        CONCURRENTLY.matcher(text).replaceAll(""),
+        isVersioned(name) ? CONCURRENTLY.matcher(text).replaceAll("") : text,
         ImpliedStatements.of(text),
         historyRow());
   }
@@ -180,9 +191,12 @@ record SqlScript(String name, String text) {
     if (isVersioned(name)) {
       return name;
     }
+    return name.replaceFirst("__", String.format(Locale.ROOT, "__%03d_", position()));
+  }
+
+  private int position() {
     int index = LISTED_NAMES.indexOf(name);
-    int position = (index < 0 ? LISTED_NAMES.size() : index) + 1;
-    return name.replaceFirst("__", String.format(Locale.ROOT, "__%03d_", position));
+    return (index < 0 ? LISTED_NAMES.size() : index) + 1;
   }
 
   String description() {

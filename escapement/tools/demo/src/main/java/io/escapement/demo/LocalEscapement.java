@@ -58,14 +58,15 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
     output.accept(
         "starting PostgreSQL%s in %s"
             .formatted(needed.withBroker() ? " and Kafka" : "", servers.directory()));
-    EmbeddedStack stack = EmbeddedStack.start(needed);
-    // Its JVM starts while the database migrates.
+    // Its JVM starts while the servers do.
     CompletableFuture<DemoProvider> starting =
         CompletableFuture.supplyAsync(
             () -> new DemoProvider(StubProcess.start()),
             Thread.ofPlatform().daemon().name("provider-start")::start);
     Parts parts = new Parts();
+    EmbeddedStack stack = null;
     try {
+      stack = EmbeddedStack.start(needed);
       output.accept("migrating the ledger" + (needed.withBroker() ? ", creating the topics" : ""));
       Assembly assembly = migrate(config, stack);
       requireKafkaForSample(assembly.config(), sample);
@@ -194,7 +195,10 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
   }
 
   private static void closeAfter(
-      RuntimeException cause, Parts parts, @Nullable DemoProvider provider, EmbeddedStack stack) {
+      RuntimeException cause,
+      Parts parts,
+      @Nullable DemoProvider provider,
+      @Nullable EmbeddedStack stack) {
     try (stack;
         provider) {
       parts.close();
