@@ -9,10 +9,15 @@ import io.escapement.api.Task;
 import io.escapement.dispatcher.discovery.InProcessHints;
 import io.escapement.dispatcher.discovery.WakeUpHints;
 import io.escapement.ledger.OwnerSession;
+import io.escapement.ledger.PartitionKey;
 import io.escapement.ledger.Prelude;
 import io.escapement.ledger.TestClock;
+import io.escapement.ledger.admission.Admission;
+import io.escapement.ledger.admission.AdmissionBatch;
 import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
+import io.escapement.ledger.admission.PositionAdvance;
+import io.escapement.ledger.admission.PositionAdvance.WhenFull;
 import io.escapement.ledger.wake.ProcessWakeUps;
 import io.escapement.ledger.wake.WakeUps;
 import java.nio.file.Path;
@@ -23,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,6 +47,8 @@ class DispatcherWakeUpsPostgresTest {
 
   private static final String WITHOUT_HINT =
       "select count(*) from escapement.outbox where events ^@ 'R' and events !~ '\\nD'";
+
+  private static final PartitionKey PARTITION = new PartitionKey("requests", UUID.randomUUID(), 0);
 
   private static class Offered implements Prelude {
     private final String statements;
@@ -70,6 +78,8 @@ class DispatcherWakeUpsPostgresTest {
 
   private final TestClock clock = TestClock.manual();
   private final List<String> heard = new CopyOnWriteArrayList<>();
+  private final List<Thread> handlerThreads = new CopyOnWriteArrayList<>();
+  private final AtomicInteger takenOffers = new AtomicInteger();
   private DispatcherFixture fixture;
   private WakeUps wakeUps;
   private Runnable unsubscribe;
@@ -87,7 +97,13 @@ class DispatcherWakeUpsPostgresTest {
         Dispatcher.start(
             config,
             fixture.db.dispatcher(config.ledger()),
-            new Handlers(List.of(DispatcherFixture.handler(Task::data))),
+            new Handlers(
+                List.of(
+                    DispatcherFixture.handler(
+                        task -> {
+                          handlerThreads.add(Thread.currentThread());
+                          return task.data();
+                        }))),
             new Channels(List.of()),
             DispatcherOptions.NONE,
             new WakeUpHints(new InProcessHints(), wakeUps),
@@ -149,6 +165,66 @@ class DispatcherWakeUpsPostgresTest {
 
     awaitDoneAsTimePasses(1 + sent.get());
     assertThat(wakeUps.offer(Set.of("work", "unknown"), new Offered("select 1/0; "))).isFalse();
+  }
+
+  @Test
+  void anOfferedRecordIsHeldWhileTheBudgetIsFull() {
+    IngestLedger ingest = ingestThatWaitsForTheDispatcher();
+    fixture.submit(1, i -> request("timer").dueAt(Instant.now().plusSeconds(7_200)));
+    fixture.db.operator().setLimits(1, 1_000, "test");
+    AdmissionBatch batch =
+        new AdmissionBatch(
+            List.of(new PositionAdvance(PARTITION, null, 1, null, WhenFull.HOLD_FOR_LEDGER)),
+            List.of(request("held").build()));
+
+    assertThat(((Admission.Decided) ingest.admit(batch)).held())
+        .containsExactly(new Admission.Decided.Held(0, 0, Decision.GLOBAL_FULL));
+    assertThat(fixture.db.number("select count(*) from escapement.task")).isEqualTo(2);
+
+    fixture.db.operator().setLimits(1_000, 1_000, "test");
+    ingest.admit(
+        new AdmissionBatch(List.of(new PositionAdvance(PARTITION, 0L, 1)), batch.submissions()));
+    awaitDone("first", "held");
+    assertThat(takenOffers).hasValue(2);
+  }
+
+  /** Its producer's clock is ahead, so its cancellation may still wait in Kafka. */
+  @Test
+  void anOfferedRecordThatIsDeferredStartsOnlyAfterItsRelease() {
+    IngestLedger ingest = ingestThatWaitsForTheDispatcher();
+    Instant now = Instant.now();
+    ingest.admit(
+        new AdmissionBatch(
+            List.of(new PositionAdvance(PARTITION, null, 2)),
+            List.of(
+                request("late").issuedAt(now.plusSeconds(30)).dueAt(now.minusSeconds(1)).build(),
+                request("control").offset(1).build())),
+        true);
+    assertThat(takenOffers).hasValue(1);
+    awaitDone("first", "control");
+    assertThat(fixture.db.column("select event_id from escapement.deferred"))
+        .containsExactly("late");
+
+    assertThat(ingest.catchUp().release(PARTITION, 2, now.plusSeconds(60), 10)).isOne();
+    awaitDoneAsTimePasses(3);
+  }
+
+  @Test
+  void tasksThatDoNotOverlapRunOnOneThread() {
+    AtomicInteger sent = new AtomicInteger(1);
+    // The pool first starts all its threads.
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .until(
+            () -> {
+              clock.advance(Duration.ofMillis(200));
+              if (dispatcher.stats().done() == sent.get()) {
+                fixture.submit(1, i -> request("r" + sent.incrementAndGet()));
+              }
+              List<Thread> seen = List.copyOf(handlerThreads);
+              return seen.size() > 4
+                  && Set.copyOf(seen.subList(seen.size() - 4, seen.size())).size() == 1;
+            });
   }
 
   /** One driver admits the whole batch, and hints the task of the other queue. */
@@ -292,6 +368,21 @@ class DispatcherWakeUpsPostgresTest {
               return dispatcher.stats().done() == 2;
             });
     assertThat(dispatcher.stats().troubles()).isEmpty();
+  }
+
+  /** Repeats each offer until the dispatcher takes it. */
+  private IngestLedger ingestThatWaitsForTheDispatcher() {
+    WakeUps patient = new ProcessWakeUps(fixture.db.config());
+    var _ =
+        patient.takeOffers(
+            (kinds, admission) -> {
+              await().until(() -> wakeUps.offer(kinds, admission));
+              takenOffers.incrementAndGet();
+              return true;
+            });
+    IngestLedger ingest = fixture.db.ingest();
+    ingest.announceTo(patient);
+    return ingest;
   }
 
   private void awaitDoneAsTimePasses(int tasks) {

@@ -268,6 +268,16 @@ final class IngestFixture implements AutoCloseable {
     sent.forEach(one -> get(one::get));
   }
 
+  /** Sends a record that may be larger than the broker's limit before compression. */
+  void produceCompressed(int partition, RecordBuilder record) {
+    Map<String, Object> settings = new HashMap<>(producing(bootstrap()));
+    settings.putAll(Map.of("compression.type", "gzip", "max.request.size", 16 << 20));
+    try (var large =
+        new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+      get(large.send(record.toProduce(partition))::get);
+    }
+  }
+
   /** A sound request for this fixture's shared topic. */
   RecordBuilder request(String id) {
     return RecordBuilder.binary().topic(topic()).with("ce_id", id);

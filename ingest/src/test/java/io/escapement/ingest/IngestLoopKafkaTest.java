@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The loop's intervals, with a manual clock. */
@@ -48,8 +49,11 @@ class IngestLoopKafkaTest {
     assertThat(commits).hasValue(1);
   }
 
-  @Test
-  void aSmallBatchPollsAgainOnlyWhileTheLedgerIsBusy() {
+  /** A record of two megabytes is no small batch. */
+  @ParameterizedTest
+  @CsvSource({"10, 2", "2000000, 1"})
+  void aSmallBatchPollsAgainOnlyWhileTheLedgerIsBusy(int valueBytes, int pollsWhileBusy) {
+    fixture.database().execute("update escapement.ledger set max_payload_bytes = 2000000");
     AtomicInteger polls = new AtomicInteger();
     AtomicInteger records = new AtomicInteger();
     ConsumerHooks counting =
@@ -67,7 +71,7 @@ class IngestLoopKafkaTest {
     IngestLoop loop = fixture.loop(fixture.config(), counting, clock);
     IntUnaryOperator pollsOfRecord =
         number -> {
-          fixture.produce(0, fixture.requests(number, 1));
+          fixture.produceCompressed(0, fixture.request("r" + number).value(new byte[valueBytes]));
           while (records.get() < number) {
             polls.set(0);
             loop.runOnce();
@@ -81,7 +85,7 @@ class IngestLoopKafkaTest {
     try (OwnerSession other = new OwnerSession(fixture.database())) {
       other.run("begin; select from budget for update");
       assertThat(pollsOfRecord.applyAsInt(2)).as("an idle ledger").isOne();
-      assertThat(pollsOfRecord.applyAsInt(3)).as("a busy one").isEqualTo(2);
+      assertThat(pollsOfRecord.applyAsInt(3)).as("a busy one").isEqualTo(pollsWhileBusy);
       other.run("rollback");
     }
     fixture.awaitEachDecidedOnce(3);

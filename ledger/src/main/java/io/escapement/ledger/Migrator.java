@@ -125,13 +125,18 @@ public final class Migrator {
               return LedgerInstall.run(connection);
             });
     int applied = installed + converted;
-    // Flyway takes a second to find that it has nothing to do.
-    if (installed == 0 && !schema.pending().isEmpty()) {
+    if (installed == 0 && needsFlyway(config, schema)) {
       applied += migrate(config, SqlScript.migrations());
     }
     return new Result(
         applied,
         ask(config, "repaired", connection -> LedgerRepair.run(connection, slot, oldGrants)));
+  }
+
+  /** Flyway takes a second to find that it has nothing to do. It refuses other logins, though. */
+  private static boolean needsFlyway(LedgerConfig config, SchemaState schema) {
+    return !schema.pending().isEmpty()
+        || ask(config, "read", session -> Sql.list(session, String.class, ACT_AS_OWNER).isEmpty());
   }
 
   /**

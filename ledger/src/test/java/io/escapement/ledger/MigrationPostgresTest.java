@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +69,8 @@ class MigrationPostgresTest {
     try (TestLedger db = TestLedger.create();
         OwnerSession other = new OwnerSession(db)) {
       other.run("select pg_advisory_lock(" + LedgerInstall.LOCK + ")");
-      Future<Integer> waiting = threads.submit(() -> Migrator.migrate(db.config()));
+      Future<Integer> waiting =
+          threads.submit(() -> Migrator.migrate(db.config(), SqlScript.migrations()));
       await().until(() -> !db.column(lastTry).isEmpty());
 
       Flyway.configure().dataSource(db.config().url(), db.config().user(), "").load().info();
@@ -78,6 +80,16 @@ class MigrationPostgresTest {
       other.run("select pg_advisory_unlock_all()");
 
       assertThat(waiting.get()).isZero();
+    }
+  }
+
+  @Test
+  void aCurrentLedgerNeedsNoRunOfFlyway() {
+    try (TestLedger db = TestLedger.create();
+        OwnerSession other = new OwnerSession(db)) {
+      other.run("select pg_advisory_lock(" + LedgerInstall.LOCK + ")");
+      Future<Integer> applied = threads.submit(() -> Migrator.migrate(db.config()));
+      await().untilAsserted(() -> assertThat(applied).succeedsWithin(Duration.ZERO).isEqualTo(0));
     }
   }
 
