@@ -28,6 +28,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -276,6 +277,30 @@ class UpEndToEndTest {
     assertThat(stopped.exit()).isZero();
     assertThat(stopped.err()).isEqualTo(logged);
     assertThat(stopped.out()).contains("finishing running tasks", "the data is in");
+  }
+
+  /** A terminal sends the signal to the children too. A very slow test lets the start succeed. */
+  @Test
+  @Order(99)
+  void ctrlCDuringTheStartIsNoError() throws Exception {
+    Distribution.Started up =
+        escapement.start("up", "--no-kafka", "--data-dir=interrupted", "--up-postgres-port=0");
+    ProcessHandle provider =
+        await()
+            .until(
+                () ->
+                    up.process()
+                        .children()
+                        .filter(child -> child.info().command().orElse("").endsWith("/java"))
+                        .findAny(),
+                Optional::isPresent)
+            .orElseThrow();
+    up.process().toHandle().destroy();
+    provider.destroy();
+
+    up.process().waitFor();
+    assertThat(up.read().err()).isEmpty();
+    assertThat(up.read().exit()).isIn(130, 0);
   }
 
   private static PartProcess up() {

@@ -4,7 +4,9 @@ import io.escapement.cli.base.Logging;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /**
  * Handles Ctrl-C and SIGTERM: the first signal asks for an orderly stop, the second ends the
@@ -17,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class StopSignal {
 
   private static final int EXIT_BY_SIGNAL = 130;
+  private static final long START_GRACE_SECONDS = 15;
 
   private final CompletableFuture<Void> first = new CompletableFuture<>();
   private final AtomicInteger count = new AtomicInteger();
@@ -41,6 +44,27 @@ public final class StopSignal {
   /** Completed by the first signal. */
   public CompletableFuture<Void> requested() {
     return first;
+  }
+
+  /**
+   * Runs a start of child processes. Ctrl-C reaches them too, so the start may fail or hang after
+   * the first signal. The process then ends as after the second one.
+   */
+  public <T> T whileStarting(Supplier<T> start) {
+    CompletableFuture<Void> hangs =
+        first.thenRunAsync(
+            () -> {}, CompletableFuture.delayedExecutor(START_GRACE_SECONDS, TimeUnit.SECONDS));
+    var _ = hangs.thenRun(StopSignal::exit);
+    try {
+      return start.get();
+    } catch (RuntimeException e) {
+      if (first.isDone()) {
+        exit();
+      }
+      throw e;
+    } finally {
+      hangs.cancel(false);
+    }
   }
 
   private static void handle(String name, Runnable action) {
@@ -77,10 +101,14 @@ public final class StopSignal {
     if (count.incrementAndGet() == 1) {
       first.complete(null);
     } else {
-      // Errors of the work that is interrupted now are expected.
-      Logging.turnOff();
-      // Shutdown hooks still run, and stop the embedded database.
-      Thread.ofPlatform().daemon().start(() -> System.exit(EXIT_BY_SIGNAL));
+      Thread.ofPlatform().daemon().start(StopSignal::exit);
     }
+  }
+
+  private static void exit() {
+    // Errors of the work that is interrupted now are expected.
+    Logging.turnOff();
+    // Shutdown hooks still run, and stop the embedded database.
+    System.exit(EXIT_BY_SIGNAL);
   }
 }

@@ -54,7 +54,8 @@ public final class DemoCommand extends ConfiguredCommand implements OptionalComm
         new EmbeddedStack.Config(
             Files.createTempDirectory("escapement-demo"), UpCommand.DATABASE, 0, 0, true);
     DemoResult result;
-    try (LocalEscapement local = LocalEscapement.start(demoConfig(), servers, this::print)) {
+    try (LocalEscapement local =
+        stop.whileStarting(() -> LocalEscapement.start(demoConfig(), servers, this::print))) {
       print("sending the events of " + events, "");
       result = new DemoRun(local, events, stop.requested()::isDone, new ProgressLine(out())).run();
     }

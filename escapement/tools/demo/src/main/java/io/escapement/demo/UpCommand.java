@@ -84,7 +84,8 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
       Logging.hideFromConsole(SampleHandler::isExpected);
     }
     try (LocalEscapement local =
-            LocalEscapement.start(config, servers, sample, this::printProgress);
+            stop.whileStarting(
+                () -> LocalEscapement.start(config, servers, sample, this::printProgress));
         Monitoring monitoring = Monitoring.open(config, local.parts());
         Console console = openConsole(local.assembly().config())) {
       logTo(servers.directory().resolve("logs"));
