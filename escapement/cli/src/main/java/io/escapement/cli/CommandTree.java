@@ -15,11 +15,13 @@ import io.escapement.cli.operator.TasksCommand;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -32,41 +34,19 @@ final class CommandTree {
   private CommandTree() {}
 
   static CommandLine build(Terminal terminal, Map<String, String> environment) {
-    Map<String, CommandLine> optional = new HashMap<>();
-    for (OptionalCommand command : ServiceLoader.load(OptionalCommand.class)) {
-      CommandLine line = new CommandLine(command);
-      optional.put(line.getCommandName(), line);
-    }
+    return build(terminal, environment, "");
+  }
+
+  /** If {@code first} names a command, only that one is described, which saves time. */
+  static CommandLine build(Terminal terminal, Map<String, String> environment, String first) {
+    Map<String, Supplier<?>> commands = commands(terminal);
     CommandLine root = new CommandLine(new Root());
-    addOptional(root, "demo", optional);
-    addOptional(root, "up", optional);
-    for (ConfiguredCommand command :
-        List.of(
-            new SubmitCommand(),
-            new StatusCommand(),
-            new TasksCommand(),
-            new ShowCommand(),
-            new ChangeCommand.Cancel(),
-            new ChangeCommand.Retry(),
-            new ChangeCommand.RunNow(),
-            new PauseCommand.Pause(),
-            new PauseCommand.Resume(),
-            new FailuresCommand(),
-            new SettleCommand(),
-            new AuditCommand(),
-            new ConsoleCommand(),
-            new SetupCommand(),
-            new MigrateCommand(),
-            new DoctorCommand(),
-            new ServerCommand(),
-            new PartCommand.Ingest(),
-            new PartCommand.Relay(),
-            new PartCommand.Dispatch(),
-            new PartCommand.Views())) {
-      root.addSubcommand(command);
-    }
-    root.addSubcommand(StubProviderCommand.build(terminal));
-    addOptional(root, "bench", optional);
+    commands.forEach(
+        (name, command) -> {
+          if (name.equals(first) || !commands.containsKey(first)) {
+            root.addSubcommand(name, command.get());
+          }
+        });
     attach(root, terminal, environment);
     FailureReport report = new FailureReport(terminal.err());
     root.setOut(writer(terminal.out()));
@@ -92,10 +72,47 @@ final class CommandTree {
     return top.getCommand() instanceof Root root && root.verbose();
   }
 
-  private static void addOptional(
-      CommandLine root, String name, Map<String, CommandLine> optional) {
-    CommandLine missing = new CommandLine(new MissingCommand()).setUnmatchedArgumentsAllowed(true);
-    root.addSubcommand(name, optional.getOrDefault(name, missing));
+  /** By name, in the order of the help. */
+  private static Map<String, Supplier<?>> commands(Terminal terminal) {
+    Map<String, Supplier<?>> commands = new LinkedHashMap<>();
+    Supplier<CommandLine> missing =
+        () -> new CommandLine(new MissingCommand()).setUnmatchedArgumentsAllowed(true);
+    commands.put("demo", missing);
+    commands.put("up", missing);
+    for (ConfiguredCommand command :
+        List.of(
+            new SubmitCommand(),
+            new StatusCommand(),
+            new TasksCommand(),
+            new ShowCommand(),
+            new ChangeCommand.Cancel(),
+            new ChangeCommand.Retry(),
+            new ChangeCommand.RunNow(),
+            new PauseCommand.Pause(),
+            new PauseCommand.Resume(),
+            new FailuresCommand(),
+            new SettleCommand(),
+            new AuditCommand(),
+            new ConsoleCommand(),
+            new SetupCommand(),
+            new MigrateCommand(),
+            new DoctorCommand(),
+            new ServerCommand(),
+            new PartCommand.Ingest(),
+            new PartCommand.Relay(),
+            new PartCommand.Dispatch(),
+            new PartCommand.Views())) {
+      commands.put(nameOf(command.getClass()), () -> command);
+    }
+    commands.put(nameOf(StubProviderCommand.class), () -> StubProviderCommand.build(terminal));
+    commands.put("bench", missing);
+    ServiceLoader.load(OptionalCommand.class).stream()
+        .forEach(optional -> commands.put(nameOf(optional.type()), optional));
+    return commands;
+  }
+
+  private static String nameOf(Class<?> command) {
+    return Objects.requireNonNull(command.getAnnotation(Command.class)).name();
   }
 
   private static void attach(CommandLine line, Terminal terminal, Map<String, String> environment) {

@@ -22,8 +22,9 @@ public final class Main {
 
   /** Returns the exit code: 0 success, 1 failure, 2 invalid command or setting. */
   public static int run(Terminal terminal, Map<String, String> environment, String... arguments) {
-    return CommandTree.build(terminal, environment)
-        .execute(DeprecatedCommands.translate(arguments));
+    String[] current = DeprecatedCommands.translate(arguments);
+    return CommandTree.build(terminal, environment, current.length == 0 ? "" : current[0])
+        .execute(current);
   }
 
   public record Terminal(PrintStream out, PrintStream err) {}
