@@ -4,6 +4,7 @@ import static io.escapement.ledger.Requests.request;
 import static io.escapement.ledger.operations.Attribution.because;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.escapement.api.HandlerResult;
 import io.escapement.api.Task;
@@ -18,6 +19,7 @@ import io.escapement.ledger.admission.Decision;
 import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.Submission;
 import io.escapement.ledger.operations.OperatorLedger.Scope;
+import io.escapement.ledger.wake.TaskEnds;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -31,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A dispatcher without Kafka: what is new is found by the sweep, or by a hint of its process. */
 class DispatcherPostgresTest {
@@ -198,6 +202,29 @@ class DispatcherPostgresTest {
     db.submit(ingest, request("a").build());
     fixture.awaitState("DONE", 1);
     assertThat(db.column("select id from public.booking")).containsExactly("a/2");
+  }
+
+  /** Nobody has polled, so the ledger sends no wake-up. A reused id has a suffix. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "~0123456789abcde"})
+  void aHandlersCommitWakesTheWaitersOfItsJvm(String suffix) {
+    start(
+        new TransactionalHandler() {
+          @Override
+          public String kind() {
+            return "work";
+          }
+
+          @Override
+          public HandlerResult handle(Task task, Connection connection) {
+            return HandlerResult.done(new byte[0]);
+          }
+        });
+    try (TaskEnds waiter = new TaskEnds()) {
+      waiter.watch("/test", "awaited");
+      db.submit(ingest, request("awaited" + suffix).build());
+      assertTimeoutPreemptively(Duration.ofMinutes(2), () -> waiter.pause(Duration.ofHours(1)));
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.escapement.ledger.dispatch.DispatchLedger;
 import io.escapement.ledger.dispatch.Observation;
 import io.escapement.ledger.dispatch.Observation.Seen;
 import io.escapement.ledger.dispatch.ObserveAnswer;
+import io.escapement.ledger.wake.TaskEnds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -136,6 +137,7 @@ public final class Completer {
   /** Ends an attempt whose handler has committed its mark; any thread. */
   void marked(InFlightTask task) {
     ClaimedTask claimed = task.claimed();
+    TaskEnds.ended(claimed.namespace(), claimed.id()); // other processes hear of it later
     finisher.marked(claimed);
     endAttempt(
         task,

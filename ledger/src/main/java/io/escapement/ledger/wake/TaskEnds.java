@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class TaskEnds implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TaskEnds.class);
   private static final Set<TaskEnds> WAITERS = ConcurrentHashMap.newKeySet();
+  private static final int REUSED_ID_SUFFIX = 16;
 
   private final Semaphore ended = new Semaphore(0);
   private volatile String token = "";
@@ -71,6 +73,17 @@ public final class TaskEnds implements AutoCloseable {
     } catch (SQLException e) {
       LOG.debug("a broken connection listens no more", e);
     }
+  }
+
+  /** Wakes those in this JVM who wait for a request. As in {@code wake_waiters}. */
+  public static void ended(String source, String eventId) {
+    if (WAITERS.isEmpty()) {
+      return;
+    }
+    int suffix = eventId.length() - REUSED_ID_SUFFIX;
+    String asGiven = eventId.startsWith("~", suffix) ? eventId.substring(0, suffix) : eventId;
+    List<String> tokens = List.of(tokenOf(source, eventId), tokenOf(source, asGiven));
+    WAITERS.forEach(waiter -> waiter.wakeFor(tokens));
   }
 
   static void receive(String line) {
