@@ -133,13 +133,16 @@ public final class Assembly {
       }
       return List.of();
     }
-    Migrator.requireKafkaPossible(config.directLedger()); // or a refusal would leave topics behind
+    LedgerSettings ledger = Migrator.settings(config.directLedger());
+    if (!ledger.kafka()) {
+      Migrator.requireKafkaPossible(config.directLedger()); // or a refusal would leave topics
+    }
     Set<String> queues = new TreeSet<>(List.of(Kind.DEFAULT_QUEUE));
     Migrator.TopicNeeds needs = Migrator.topicNeeds(config.directLedger());
     queues.addAll(needs.queues());
     try (Cluster cluster = Cluster.connect(config)) {
       Topics creator = new Topics(cluster, config);
-      creator.claim(Migrator.settings(config.directLedger()), takeOver);
+      creator.claim(ledger, takeOver);
       return creator.create(queues, tenants, needs.maxPayloadBytes());
     }
   }

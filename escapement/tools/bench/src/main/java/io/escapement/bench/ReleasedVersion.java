@@ -28,7 +28,7 @@ record ReleasedVersion(Path home) {
   /** Other settings may be unknown to that version. */
   private static final Pattern SETTINGS =
       Pattern.compile(
-          "ledger[.](url|user|password)|topics[.](prefix|partitions)|relay[.]slot|kafka[.].*");
+          "ledger[.](url|user|password)|topics[.](prefix|partitions)|relay[.]slot|kafka[.](?!enabled$).*");
 
   ReleasedVersion {
     if (!Files.isDirectory(home.resolve("app")) || !Files.isDirectory(home.resolve("lib"))) {
