@@ -10,8 +10,10 @@ class ReleasedVersionTest {
 
   @Test
   void aReleaseGetsKafkasAddressButNotTheMode() {
-    assertThat(ReleasedVersion.settings(Config.defaults().with(Key.KAFKA_ENABLED, "true")))
-        .containsKey("kafka.bootstrap.servers")
-        .doesNotContainKey("kafka.enabled");
+    Config config =
+        Config.defaults()
+            .with(Key.KAFKA_BOOTSTRAP_SERVERS, "broker:9092")
+            .with(Key.KAFKA_ENABLED, "true");
+    assertThat(ReleasedVersion.settings(config)).containsOnlyKeys("kafka.bootstrap.servers");
   }
 }
