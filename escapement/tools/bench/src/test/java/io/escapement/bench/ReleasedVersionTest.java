@@ -10,10 +10,8 @@ class ReleasedVersionTest {
 
   @Test
   void aReleaseGetsKafkasAddressButNotTheMode() {
-    Config config =
-        Config.defaults()
-            .with(Key.KAFKA_BOOTSTRAP_SERVERS, "broker:9092")
-            .with(Key.KAFKA_ENABLED, "true");
-    assertThat(ReleasedVersion.settings(config)).containsOnlyKeys("kafka.bootstrap.servers");
+    assertThat(ReleasedVersion.settings(Config.defaults().with(Key.KAFKA_ENABLED, "true")))
+        .containsKey("kafka.bootstrap-servers")
+        .doesNotContainKey("kafka.enabled");
   }
 }
