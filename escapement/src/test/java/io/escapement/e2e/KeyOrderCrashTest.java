@@ -41,6 +41,13 @@ class KeyOrderCrashTest {
   private static final List<String> KEYS =
       List.of("producer0", "producer1", "client0", "client1", "enqueue0", "enqueue1");
 
+  /** The application name of all parts but the relay. */
+  private static final String OTHER_PARTS = "other-parts";
+
+  private static final String SESSIONS =
+      "select count(*) from pg_stat_activity where datname = current_database() and application_name = '%s'"
+          .formatted(OTHER_PARTS);
+
   /** Steps that were written before an earlier one, or twice. */
   private static final String OUT_OF_ORDER =
       """
@@ -89,6 +96,12 @@ class KeyOrderCrashTest {
         select escapement.set_key_mode('%1$s', 'ORDERED')"""
             .formatted(ORDERED, UNORDERED));
     pipeline.startInThisJvm(Assembly::startRelay);
+    String url = pipeline.ledgerUrl();
+    pipeline
+        .distribution()
+        .with(
+            "ESCAPEMENT_LEDGER_URL",
+            url + (url.contains("?") ? "&" : "?") + "ApplicationName=" + OTHER_PARTS);
   }
 
   @AfterAll
@@ -111,15 +124,12 @@ class KeyOrderCrashTest {
             "select count(*) from escapement.requests where state = 'CLAIMED' and event_id = '%s'"
                 .formatted(StepHandler.HANGS),
             1);
+        assertThat(pipeline.number(SESSIONS)).isPositive();
         send(client, producer, STEPS / 2 + 1, STEPS);
         ingest.kill();
         dispatcher.kill();
       }
-      pipeline.awaitNumber(
-          "select count(*) from pg_stat_activity where datname = current_database() and state = 'idle in transaction'",
-          0);
-      pipeline.execute(
-          "update escapement.task set lease_until = clock_timestamp() where state = 'CLAIMED'");
+      expireLeasesOfKilledParts();
       pipeline.startInThisJvm(Assembly::startIngest);
       pipeline.startInThisJvm(
           assembly ->
@@ -138,6 +148,13 @@ class KeyOrderCrashTest {
     assertThat(pipeline.number(OUT_OF_ORDER.formatted(UNORDERED))).as("the control").isPositive();
     assertThat(pipeline.number(OVERLAPS.formatted(UNORDERED))).as("the control").isPositive();
     pipeline.assertAuditFindsNothing();
+  }
+
+  /** A claim can commit after its process has died, so this waits until the sessions have ended. */
+  private static void expireLeasesOfKilledParts() throws Exception {
+    pipeline.awaitNumber(SESSIONS, 0);
+    pipeline.execute(
+        "update escapement.task set lease_until = clock_timestamp() where state = 'CLAIMED'");
   }
 
   private static void commandsAndReplaysFindTheirRequests(EscapementClient client)
