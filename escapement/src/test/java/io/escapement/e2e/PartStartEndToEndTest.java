@@ -66,6 +66,16 @@ class PartStartEndToEndTest {
     CloseAll.of(servers);
   }
 
+  /** The benchmarks create topics for the ledger of a release, which has no such function. */
+  @Test
+  void topicsOfALedgerWithKafkaNeedNoChangeOfItsMode(@TempDir Path scratch) throws Exception {
+    try (Pipeline pipeline = Pipeline.createWithoutProcesses(servers, "mode", scratch)) {
+      pipeline.execute("drop function escapement.set_kafka");
+      assertThat(new Assembly(pipeline.distribution().config()).createTopics(List.of()))
+          .isNotEmpty();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"ingest", "relay", "dispatcher", "console"})
   void anOutageOfPostgresAtAnyStepIsNamedAndLeavesNothingBehind(String part) throws Exception {

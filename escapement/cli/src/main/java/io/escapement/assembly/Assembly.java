@@ -135,7 +135,8 @@ public final class Assembly {
     }
     LedgerSettings ledger = Migrator.settings(config.directLedger());
     if (!ledger.kafka()) {
-      Migrator.requireKafkaPossible(config.directLedger()); // or a refusal would leave topics
+      // Check first, so that a refusal leaves no topics behind.
+      Migrator.requireKafkaPossible(config.directLedger());
     }
     Set<String> queues = new TreeSet<>(List.of(Kind.DEFAULT_QUEUE));
     Migrator.TopicNeeds needs = Migrator.topicNeeds(config.directLedger());
