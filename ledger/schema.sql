@@ -3464,7 +3464,7 @@ comment The other open transactions that have announced something.
 function escapement.answer_of(l escapement.task_lease, r escapement.claim_refusal, p_waiter text)
   returns escapement.claim_answer
   language sql, immutable, parallel safe
-  RETURN CASE WHEN ((l).task_id IS NOT NULL) THEN ROW((l).task_id, 'CLAIMED'::text, 'CLAIMED'::escapement.task_state, (l).attempt, (l).tenant, (l).kind, (l).channel, (l).slot, (l).action, (l).uncertain, (l).address, (l).lease_micros, (l).timeout_micros, (l).due_at, (l).claimed_at, (l).tries_left, (l).idempotency_key, (l).namespace, (l).event_id, (l).subject, (l).content_type, (l).value, (l).accepted_at, (l).traceparent, NULL::text, NULL::bigint, (l).baggage)::escapement.claim_answer ELSE ROW((r).task_id, CASE WHEN (((r).reason = 'LIMITED'::text) AND (p_waiter IS NULL)) THEN 'PAUSED'::text ELSE (r).reason END, (r).state, (r).lost_leases, (r).tenant, (r).kind, (r).channel, (r).slot, NULL::escapement.task_action, NULL::boolean, NULL::text, NULL::bigint, NULL::bigint, (r).due_at, NULL::timestamp with time zone, (r).spare_tries, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, NULL::bytea, NULL::timestamp with time zone, NULL::text, (r).limit_scope, (r).retry_micros, NULL::text)::escapement.claim_answer END
+  RETURN CASE WHEN ((l).task_id IS NOT NULL) THEN ROW((l).task_id, 'CLAIMED'::text, 'CLAIMED'::escapement.task_state, (l).attempt, (l).tenant, (l).kind, (l).channel, (l).slot, (l).action, (l).uncertain, (l).address, (l).lease_micros, CASE WHEN ((l).action <> 'RUN'::escapement.task_action) THEN (l).timeout_micros ELSE NULL::bigint END, (l).due_at, (l).claimed_at, (l).tries_left, (l).idempotency_key, (l).namespace, (l).event_id, (l).subject, (l).content_type, (l).value, (l).accepted_at, (l).traceparent, NULL::text, NULL::bigint, (l).baggage)::escapement.claim_answer ELSE ROW((r).task_id, CASE WHEN (((r).reason = 'LIMITED'::text) AND (p_waiter IS NULL)) THEN 'PAUSED'::text ELSE (r).reason END, (r).state, (r).lost_leases, (r).tenant, (r).kind, (r).channel, (r).slot, NULL::escapement.task_action, NULL::boolean, NULL::text, NULL::bigint, NULL::bigint, (r).due_at, NULL::timestamp with time zone, (r).spare_tries, NULL::text, NULL::text, NULL::text, NULL::text, NULL::text, NULL::bytea, NULL::timestamp with time zone, NULL::text, (r).limit_scope, (r).retry_micros, NULL::text)::escapement.claim_answer END
 comment A row of lease_tasks() in the form of earlier releases. For a SUSPECT, "attempt" has its lost leases,
 and tries_left its spare tries.
 
@@ -5454,7 +5454,7 @@ function escapement.internal_repeat_claim(p_owner text, p_tasks bigint[])
   set enable_seqscan=off
   set jit=off
   set search_path=escapement, pg_temp
-  body 00734084bb8ba7ca38b7f7f24066321b
+  body afb147254b30cd9726c986dd36cf0bc6
 grant execute to escapement_dispatcher
 comment Repeats the leases of a claim whose answer was lost; p_owner must have been unique to that claim. It
 reports those that have expired since as released, because no attempt was started.
@@ -5663,6 +5663,17 @@ grant execute to escapement_dispatcher
 comment The times from p_from to p_until at which a dispatcher must wake up for some slots: the due times of
 the tasks that it can run (see serves()) and the ends of leases. It returns the first p_limit, in
 order, and only those of kinds that the login may claim. It leaves out paused tasks.
+
+function escapement.internal_wake_waiters(p_tasks bigint[])
+  returns boolean
+  language plpgsql, volatile, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set plan_cache_mode=force_generic_plan
+  set search_path=escapement, pg_temp
+  body 7fe158a0212895ef925565bc3b75e78f
+grant execute to escapement_dispatcher
+comment Wakes those who wait for marked tasks, after the marks' commits. Returns whether anybody waits for any task.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_requests bigint DEFAULT NULL::bigint)
   returns SETOF escapement.worker_task
@@ -6078,6 +6089,7 @@ function escapement.lease_of(t escapement.task, p_routing text, p_timeout interv
   BEGIN ATOMIC SELECT (lease_of.t).id AS id, (lease_of.t).attempt AS attempt, (lease_of.t).tenant AS tenant, (lease_of.t).kind AS kind, (lease_of.t).channel AS channel, ((lease_of.t).slot)::integer AS slot, (lease_of.t).action AS action, (lease_of.t).uncertain AS uncertain, CASE WHEN (lease_of.p_routing = 'PREFERENCE'::text) THEN (escapement.preference_of(i.id, (lease_of.t).channel)).address WHEN ((lease_of.t).record_due IS NOT NULL) THEN escapement.record_address((lease_of.t).id, (lease_of.t).action, (lease_of.t).record_key, (lease_of.t).record_due) ELSE NULL::text END AS "case", ((date_part('epoch'::text, ((lease_of.t).lease_until - (lease_of.t).claimed_at)) * (1000000)::double precision))::bigint AS int8, ((date_part('epoch'::text, lease_of.p_timeout) * (1000000)::double precision))::bigint AS int8, (lease_of.t).due_at AS due_at, (lease_of.t).claimed_at AS claimed_at, (lease_of.t).tries_left AS tries_left, CASE WHEN (i.retry_key IS NOT NULL) THEN i.retry_key WHEN ((lease_of.t).id <= ( SELECT ledger.last_format1_task FROM escapement.ledger)) THEN ((( SELECT ledger.id FROM escapement.ledger) || '-'::text) || (lease_of.t).id) ELSE escapement.idempotency_key(( SELECT ledger.id FROM escapement.ledger), i.namespace, i.event_id, i.issued_at, (lease_of.t).channel) END AS idempotency_key, i.namespace, i.event_id, i.subject, i.content_type, i.value, i.accepted_at, i.traceparent, i.baggage FROM escapement.intent i WHERE (i.id = (lease_of.t).intent_id) OFFSET 0; END
 comment The lease of a claimed task, with the columns of the type task_lease. It is inlined. During an
 upgrade, the type can have more columns. "return query" would then fail, so callers use a loop.
+p_timeout is the channel's, or the kind's if the channel is transactional.
 
 function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p_kinds text[], p_channels text[], p_pauses escapement.scope_names, p_max_lost integer, p_limit integer, p_worker boolean DEFAULT false, p_waits escapement.limit_waiter[] DEFAULT NULL::escapement.limit_waiter[])
   returns TABLE(leased escapement.task_lease, refused escapement.claim_refusal)
@@ -6085,7 +6097,7 @@ function escapement.lease_tasks(p_owner text, p_waiter text, p_tasks bigint[], p
   set enable_bitmapscan=on
   set enable_sort=on
   set search_path=escapement, pg_temp
-  body caddaee13a78136251664ce059673024
+  body 1973e181d44f4c8ff8c0b31fa2b78784
 comment Leases tasks that the login may claim; no other function does. Each existing task gets a row with
 either its lease or one of these reasons:
   NOT_DUE        due_at says when the task is due, or when to ask again if a cancellation or
@@ -6665,12 +6677,6 @@ function escapement.out_of_turn(p_requests escapement.enqueued[])
 comment The ids of the requests that must not be decided yet. Each would overtake an earlier request that
 is not in p_requests and has the same key or the same identity. A transaction may be cancelling
 the latter.
-
-function escapement.outbox_stores_events()
-  returns TABLE(yes boolean)
-  language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT kafka_mode.kafka FROM escapement.kafka_mode; END
-comment Whether the writer stores events. If not, a caller may skip building all but the hints. It is inlined.
 
 function escapement.outcome(p_task bigint, p_attempt integer)
   returns text
@@ -8385,7 +8391,7 @@ function escapement.transition(p_tasks bigint[], p_seen text[], p_details text[]
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body b87f379852538d09f8ca90b5e516acea
+  body 440089084b424ba81e9f210f365d979e
 comment Applies the rule for each observation: updates the task and writes the attempt, the effect, the
 budget delta and the outbox row. Apart from claims, no other function changes a task's state. A
 marked task is finalized as COMPLETED.
@@ -8751,7 +8757,7 @@ function escapement.write_outbox()
   returns trigger
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 266f361eb41c8283a96b4455d71c0afd
+  body 8c3a1a79f4a1b56426861412c129dd7e
 comment The outbox's writer. Hints also become wake-ups. Without Kafka, nothing is stored.
 
 A transaction that admits and then claims sets escapement.admitted to an empty array. Hints are then

@@ -5,6 +5,7 @@ import io.escapement.ledger.admission.IngestLedger;
 import io.escapement.ledger.admission.IngestLedger.Work;
 import io.escapement.ledger.loop.Loop;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -29,6 +30,7 @@ final class JobWatch implements Loop.Body {
   private final Consumer<Work> wake;
   private final BooleanSupplier listening;
   private final LongSupplier nanoClock;
+  private final AtomicBoolean pauseFirst = new AtomicBoolean();
   private volatile long activeNanos;
 
   JobWatch(
@@ -47,6 +49,9 @@ final class JobWatch implements Loop.Body {
 
   @Override
   public Duration runOnce() {
+    if (pauseFirst.getAndSet(false)) {
+      return INTERVAL;
+    }
     try {
       Work work = ledger.work(enqueued.snapshot());
       if (!work.equals(NONE)) {
@@ -64,10 +69,16 @@ final class JobWatch implements Loop.Body {
     return isIdle() && listening.getAsBoolean() ? IDLE_INTERVAL : INTERVAL;
   }
 
-  /** Notes an admission or a wake-up; any thread. Returns whether it ends an idle time. */
+  /**
+   * Notes an admission or a wake-up; any thread. Returns whether it ends an idle time. The next
+   * turn then only shortens the pause, because a call would compete with the task's claim.
+   */
   boolean noteActivity() {
     boolean wasIdle = isIdle();
     activeNanos = nanoClock.getAsLong();
+    if (wasIdle) {
+      pauseFirst.set(true);
+    }
     return wasIdle;
   }
 

@@ -52,7 +52,12 @@ class JobWatchPostgresTest {
 
     assertThat(watch.noteActivity()).isTrue();
     assertThat(watch.noteActivity()).isFalse();
+    db.execute(ENQUEUE);
+    woken.clear();
     assertThat(watch.runOnce()).hasMillis(250);
+    assertThat(woken).as("a dispatcher has a head start").isEmpty();
+    assertThat(watch.runOnce()).hasMillis(250);
+    assertThat(woken).containsExactly(REQUESTS);
   }
 
   @Test

@@ -64,6 +64,20 @@ class ClaimAnswerPostgresTest {
     }
   }
 
+  @Test
+  void aHandlersLeaseHasItsKindsTimeoutExceptInReleasedAnswers() {
+    worker.run("select define_kind('work', p_timeout => '17 minutes')");
+    String task = submit();
+    for (String call :
+        List.of(
+            "(leased).timeout_micros from internal_claim_tasks('me', null, '{%s}', null, null, 0)",
+            "timeout_micros from internal_repeat_claim('me', '{%s}')")) {
+      assertThat(worker.number("select " + call.formatted(task))).isEqualTo(17 * 60_000_000L);
+    }
+    assertThat(worker.run("select timeout_micros is null from claimed_by('me', '{" + task + "}')"))
+        .containsExactly("t");
+  }
+
   /** Plans are kept until the tables are analyzed again. */
   @Test
   void aClaimThatWasPlannedForNearlyEmptyTablesLooksUpIntentsAndPreferences() {

@@ -155,7 +155,6 @@ class ConnectionsPostgresTest {
       for (TransactionRunner runner : Arrays.asList(null, managed)) {
         OneTask.mark(
             worker,
-            "work",
             runner,
             () -> false,
             connection -> {

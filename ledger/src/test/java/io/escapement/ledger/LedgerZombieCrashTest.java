@@ -195,7 +195,6 @@ class LedgerZombieCrashTest {
     CompletionAnswer answer =
         OneTask.mark(
             new DispatchLedger(session.source(Role.DISPATCHER, PATIENT, CommitBoundary.none())),
-            claimed.kind(),
             OneTask.runner(session.source(Role.DISPATCHER, PATIENT, boundary)),
             () -> false,
             c -> {

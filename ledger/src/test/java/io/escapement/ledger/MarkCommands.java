@@ -68,7 +68,7 @@ final class MarkCommands implements FeatureCommands {
             .map(h -> Observation.completed(duo.id(h.task()), h.attempt(), new byte[0]))
             .toList();
     CompletionAnswer answer =
-        OneTask.mark(duo.rows.dispatcher, "local", null, () -> false, connection -> done);
+        OneTask.mark(duo.rows.dispatcher, null, () -> false, connection -> done);
     boolean allowed = held.stream().allMatch(h -> h.task().mayMark(h.attempt()));
     duo.agree(
         List.of("committed " + allowed),

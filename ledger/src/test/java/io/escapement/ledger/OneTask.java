@@ -9,6 +9,7 @@ import io.escapement.ledger.dispatch.ObserveAnswer;
 import io.escapement.ledger.dispatch.TransactionRunner;
 import io.escapement.ledger.dispatch.TransactionalWork;
 import java.sql.Connection;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -30,8 +31,7 @@ public final class OneTask {
 
   static ObserveAnswer complete(
       DispatchLedger ledger, TransactionRunner runner, ClaimedTask task, Work work) {
-    CompletionAnswer answer =
-        mark(ledger, task.kind(), runner, () -> false, c -> List.of(work.run(c)));
+    CompletionAnswer answer = mark(ledger, runner, () -> false, c -> List.of(work.run(c)));
     if (answer instanceof CompletionAnswer.Committed) {
       ledger.attempts().finalizeMarks(List.of(task.task()));
     }
@@ -45,12 +45,13 @@ public final class OneTask {
 
   static CompletionAnswer mark(
       DispatchLedger ledger,
-      String kind,
       TransactionRunner runner,
       BooleanSupplier abandoned,
       TransactionalWork work) {
     try (HandlerSession session = ledger.transactions().session(() -> false)) {
-      return ledger.transactions().complete(kind, Instant.EPOCH, session, runner, abandoned, work);
+      return ledger
+          .transactions()
+          .complete(Duration.ofMinutes(5), Instant.EPOCH, session, runner, abandoned, work);
     }
   }
 

@@ -169,7 +169,6 @@ class PgBouncerPostgresTest {
         CompletionAnswer answer =
             OneTask.mark(
                 ledger,
-                "work",
                 null,
                 () -> false,
                 connection -> {
@@ -203,7 +202,13 @@ class PgBouncerPostgresTest {
       assertThat(
               ledger
                   .transactions()
-                  .complete("work", Instant.EPOCH, session, null, () -> false, connection -> done))
+                  .complete(
+                      task.timeout(),
+                      Instant.EPOCH,
+                      session,
+                      null,
+                      () -> false,
+                      connection -> done))
           .isInstanceOf(CompletionAnswer.Committed.class);
       assertThat(session.isChained()).isFalse();
       assertThat(asStranger(SESSION)).isEqualTo(UNTOUCHED);
@@ -223,7 +228,6 @@ class PgBouncerPostgresTest {
               () ->
                   OneTask.mark(
                       ledger,
-                      "work",
                       null,
                       abandoned::get,
                       connection -> {

@@ -170,6 +170,7 @@ class RolesPostgresTest {
           entry("internal_mark_one", Set.of(DISPATCHER)),
           entry("internal_reset_session", Set.of(DISPATCHER)),
           entry("internal_finalize_marks", Set.of(DISPATCHER)),
+          entry("internal_wake_waiters", Set.of(DISPATCHER)),
           entry("internal_sweep_marks", Set.of(INGEST, RELAY, DISPATCHER)),
           entry("internal_has_rate", Set.of(DISPATCHER)),
           entry("internal_claim", Set.of(DISPATCHER)),

@@ -44,7 +44,7 @@ final class CallTimeouts {
   /** Returns the observation, with the note as its first line if the call has timed out. */
   Observation explain(InFlightTask task, Observation seen, long tookNanos) {
     Duration timeout = task.claimed().timeout();
-    if (timeout == null || tookNanos < timeout.toNanos() || !UNANSWERED.contains(seen.seen())) {
+    if (tookNanos < timeout.toNanos() || !UNANSWERED.contains(seen.seen())) {
       return seen;
     }
     return HandlerResults.withNote(note(task, timeout), seen);

@@ -143,7 +143,7 @@ public final class ChannelCalls {
     try {
       Channel channel = channels.apply(claimed.channel());
       Task given = channel instanceof RawEventReceiver ? task.rawTask() : event;
-      call = new Call(given, claimed.address(), claimed.uncertain(), timeout(claimed));
+      call = new Call(given, claimed.address(), claimed.uncertain(), claimed.timeout());
       destination = channel.destination(call);
       exchange = prepare(claimed, channel, call);
     } catch (Throwable e) {
@@ -354,10 +354,6 @@ public final class ChannelCalls {
         LOG.warn("channel {} could not be paused: {}", channel, Texts.oneLine(e));
       }
     }
-  }
-
-  private static Duration timeout(ClaimedTask claimed) {
-    return Objects.requireNonNull(claimed.timeout(), "an external channel has a timeout");
   }
 
   /**

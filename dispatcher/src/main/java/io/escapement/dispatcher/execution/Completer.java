@@ -137,7 +137,7 @@ public final class Completer {
   /** Ends an attempt whose handler has committed its mark; any thread. */
   void marked(InFlightTask task) {
     ClaimedTask claimed = task.claimed();
-    TaskEnds.ended(claimed.namespace(), claimed.id()); // other processes hear of it later
+    TaskEnds.ended(claimed.namespace(), claimed.id());
     finisher.marked(claimed);
     endAttempt(
         task,

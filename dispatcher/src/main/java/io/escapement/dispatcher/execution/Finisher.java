@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does the follow-up work for ended tasks in batches: it finalizes their marks, and lets the next
- * tasks of their keys start. The more marks arrive, the longer it waits to fill a batch, unless a
- * key is waiting.
+ * Does the follow-up work for ended tasks in batches: it wakes their waiters, finalizes their
+ * marks, and lets the next tasks of their keys start. The more marks arrive, the longer it waits to
+ * fill a batch, unless a key is waiting.
  *
  * <p>A claim does not say whether a subject is a key, so every subject causes a call.
  */
@@ -44,6 +44,7 @@ public final class Finisher implements Loop.Body {
   private final Duration sweep;
   private final LongSupplier nanoClock;
   private final BiConsumer<String, List<Horizon.Entry>> promoted;
+  private final RemoteWaiters waiters;
   private final Semaphore wanted = new Semaphore(0);
   private final BlockingQueue<Mark> marks = new LinkedBlockingQueue<>(MAX_MARKS);
   private final Semaphore keysWanted = new Semaphore(0);
@@ -69,6 +70,7 @@ public final class Finisher implements Loop.Body {
     this.ledger = ledger;
     this.sweep = sweep;
     this.promoted = promoted;
+    this.waiters = new RemoteWaiters(ledger, nanoClock);
   }
 
   /** The ledger has committed the end of a task; any thread. */
@@ -81,6 +83,7 @@ public final class Finisher implements Loop.Body {
 
   /** A handler has committed the mark of a task; any thread. */
   void marked(ClaimedTask task) {
+    waiters.marked(task.task());
     marks.offer(new Mark(task.task(), task.subject() != null));
     wakeUp();
   }
@@ -103,20 +106,17 @@ public final class Finisher implements Loop.Body {
       wanted.drainPermits();
     }
     try {
+      boolean awaited = waiters.wake();
       long now = nanoClock.getAsLong();
       long lingerNanos = marks.isEmpty() ? 0 : nextMarksNanos - now;
       long pausedNanos = advancedNanos + TimeUnit.MILLISECONDS.toNanos(pauseMillis) - now;
       if (pausedNanos > 0) {
         // The pause applies only to advancing keys. Marks are still finalized.
         boolean behind = lingerNanos <= 0 && finalizeMarks();
-        return Duration.ofNanos(
-            behind
-                ? 0
-                : Math.min(pausedNanos, TimeUnit.MILLISECONDS.toNanos(LEAST_INTERVAL_MILLIS)));
+        Duration step = awaited ? RemoteWaiters.GATHER : Duration.ofMillis(LEAST_INTERVAL_MILLIS);
+        return Duration.ofNanos(behind ? 0 : Math.min(pausedNanos, step.toNanos()));
       }
-      if (keysWanted.tryAcquire(lingerNanos, TimeUnit.NANOSECONDS)) {
-        signal(keysWanted);
-      }
+      linger(lingerNanos, awaited);
       finalizeMarks();
       advanceKeys();
       return Duration.ZERO;
@@ -124,6 +124,19 @@ public final class Finisher implements Loop.Body {
       if (hasWork()) {
         wakeUp();
       }
+    }
+  }
+
+  /** Waits for more marks, unless a key is waiting. Waiters are woken meanwhile. */
+  private void linger(long nanos, boolean awaited) throws InterruptedException {
+    while (nanos > 0) {
+      long step = awaited ? Math.min(nanos, RemoteWaiters.GATHER.toNanos()) : nanos;
+      if (keysWanted.tryAcquire(step, TimeUnit.NANOSECONDS)) {
+        signal(keysWanted);
+        return;
+      }
+      nanos -= step;
+      awaited = awaited && waiters.wake();
     }
   }
 

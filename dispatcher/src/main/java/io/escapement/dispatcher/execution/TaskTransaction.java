@@ -126,7 +126,7 @@ final class TaskTransaction implements AutoCloseable {
     return ledger
         .transactions()
         .complete(
-            tasks.getFirst().claimed().kind(),
+            tasks.getFirst().claimed().timeout(),
             tasks.getLast().claimed().claimedAt(),
             session,
             handler instanceof ManagedHandler managed ? managed.transactions() : null,

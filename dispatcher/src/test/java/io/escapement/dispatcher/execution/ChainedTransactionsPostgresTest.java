@@ -14,6 +14,7 @@ import io.escapement.ledger.dispatch.HandlerSession;
 import io.escapement.ledger.dispatch.Observation;
 import java.sql.Connection;
 import java.sql.Statement;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Waiting tasks follow each other on one connection, and their marks are finalized together. */
 class ChainedTransactionsPostgresTest {
 
+  private static final Duration USUAL = Duration.ofMinutes(5);
   private static final String OPEN =
       "select count(*) from pg_stat_activity where datname = current_database() and state = 'idle in transaction'";
 
@@ -122,17 +124,16 @@ class ChainedTransactionsPostgresTest {
 
   @Test
   void aTransactionIsUsedOnlyForAnEarlierClaimWithTheSameTimeout() {
-    f.db.execute("select escapement.define_kind('slow', p_timeout => '17 minutes')");
     f.submit(4, i -> "tenant");
     try (HandlerSession session = f.ledger.transactions().session(() -> true)) {
-      assertThat(beganEarly(session, "work", Instant.EPOCH)).isFalse();
-      assertThat(beganEarly(session, "work", f.ledger.clock())).isFalse();
-      assertThat(beganEarly(session, "slow", Instant.EPOCH)).isFalse();
+      assertThat(beganEarly(session, USUAL, Instant.EPOCH)).isFalse();
+      assertThat(beganEarly(session, USUAL, f.ledger.clock())).isFalse();
+      assertThat(beganEarly(session, USUAL.plusMinutes(1), Instant.EPOCH)).isFalse();
       await("the control")
           .until(
               () -> {
                 f.submit(1, i -> "tenant");
-                return beganEarly(session, "slow", Instant.EPOCH);
+                return beganEarly(session, USUAL.plusMinutes(1), Instant.EPOCH);
               });
     }
     assertThat(f.db.number(OPEN)).isZero();
@@ -145,7 +146,7 @@ class ChainedTransactionsPostgresTest {
           .until(
               () -> {
                 f.submit(1, i -> "tenant");
-                return beganEarly(session, "work", Instant.EPOCH) && !session.isChained();
+                return beganEarly(session, USUAL, Instant.EPOCH) && !session.isChained();
               });
       assertThat(f.db.number(OPEN)).isZero();
     }
@@ -165,14 +166,14 @@ class ChainedTransactionsPostgresTest {
   }
 
   /** Completes a task; returns whether its transaction was open already. */
-  private boolean beganEarly(HandlerSession session, String kind, Instant claimedAt) {
+  private boolean beganEarly(HandlerSession session, Duration timeout, Instant claimedAt) {
     long task = f.db.number("select task_id from public.claim_next('w', 'default', 1)");
     Instant before = f.ledger.clock();
     List<Instant> began = new ArrayList<>();
     f.ledger
         .transactions()
         .complete(
-            kind,
+            timeout,
             claimedAt,
             session,
             null,

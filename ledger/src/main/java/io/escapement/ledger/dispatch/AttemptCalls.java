@@ -122,6 +122,12 @@ public final class AttemptCalls {
         Long.class, "select escapement.internal_finalize_marks(?)", Sql.array("int8", tasks));
   }
 
+  /** Wakes those who wait for marked tasks. Returns whether anybody waits for any task. */
+  public boolean wakeWaiters(Collection<Long> tasks) {
+    return sql.one(
+        Boolean.class, "select escapement.internal_wake_waiters(?)", Sql.array("int8", tasks));
+  }
+
   /** Renews leases. Returns one answer per lease, in order. */
   public List<RenewAnswer> renew(List<LeaseKey> leases) {
     List<RenewRow> rows = sql.list(RenewRow.class, RENEW, LeaseKey.arguments(leases).toArray());

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param uncertain whether an earlier call may have been accepted
  * @param address the recipient's address; null unless the kind is routed by preference
  * @param lease its duration, from the claim or the last renewal
- * @param timeout the longest duration of a call; null if the channel makes none
+ * @param timeout the longest duration of the call or the handler
  * @param triesLeft how many attempts may follow this one
  * @param idempotencyKey the same for every attempt of the task
  * @param namespace the source of the request
@@ -35,7 +35,7 @@ public record ClaimedTask(
     boolean uncertain,
     @Nullable String address,
     Duration lease,
-    @Nullable Duration timeout,
+    Duration timeout,
     Instant dueAt,
     Instant claimedAt,
     int triesLeft,

@@ -10,8 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,12 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HandlerTransactions {
 
-  private record Timeout(long millis, long readNanos) {}
-
   /** The limit for a statement if the kind's timeout is shorter. */
   private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final long TIMEOUT_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int MAX_CAUSES = 20;
 
   /** The kind's timeout comes last, because it replaces that of the pool. */
@@ -62,7 +57,6 @@ public final class HandlerTransactions {
   private final Sql sql;
   private final String ownSettings;
   private final String beginManaged;
-  private final Map<String, Timeout> timeouts = new ConcurrentHashMap<>();
   private final TransactionWatch watch = new TransactionWatch();
   private volatile @Nullable UUID ledgerId;
 
@@ -84,18 +78,20 @@ public final class HandlerTransactions {
    * has expired and nobody has requested a cancellation. The caller renews the leases while the
    * work runs, and then finalizes the marks, or ends the attempts if they were not committed.
    *
+   * @param timeout that of the tasks' kind
    * @param claimedAt the transaction does not begin earlier
    * @param runner null for the session's connection, with the rights of the ledger's login
    * @param abandoned whether the work was told to stop; asked by another thread
    */
   public CompletionAnswer complete(
-      String kind,
+      Duration timeout,
       Instant claimedAt,
       HandlerSession session,
       @Nullable TransactionRunner runner,
       BooleanSupplier abandoned,
       TransactionalWork work) {
-    try (Transaction transaction = new Transaction(timeoutMillis(kind), abandoned, work)) {
+    long timeoutMillis = Math.max(timeout.toMillis(), LEAST_TIMEOUT.toMillis());
+    try (Transaction transaction = new Transaction(timeoutMillis, abandoned, work)) {
       if (runner == null) {
         runOwn(session, claimedAt, transaction);
       } else {
@@ -167,18 +163,6 @@ public final class HandlerTransactions {
       ledgerId = id;
     }
     return id;
-  }
-
-  private long timeoutMillis(String kind) {
-    long now = System.nanoTime();
-    Timeout known = timeouts.get(kind);
-    if (known == null || now - known.readNanos() > TIMEOUT_CACHE_NANOS) {
-      long millis =
-          sql.one(Long.class, "select timeout_millis from escapement.kinds where name = ?", kind);
-      known = new Timeout(Math.max(millis, LEAST_TIMEOUT.toMillis()), now);
-      timeouts.put(kind, known);
-    }
-    return known.millis();
   }
 
   private static boolean hasState(Throwable failure, String state) {

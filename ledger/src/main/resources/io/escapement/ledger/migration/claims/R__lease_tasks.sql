@@ -1,5 +1,6 @@
 -- The lease of a claimed task, with the columns of the type task_lease. It is inlined. During an
 -- upgrade, the type can have more columns. "return query" would then fail, so callers use a loop.
+-- p_timeout is the channel's, or the kind's if the channel is transactional.
 drop function if exists escapement.lease_of;
 create or replace function escapement.lease_of(t escapement.task, p_routing text, p_timeout interval)
 returns table (task_id bigint, attempt int, tenant text, kind text, channel text, slot int,
@@ -110,7 +111,8 @@ begin
   refused := null;
   for leased in
     with due as (
-      select t.ctid as row_id, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing, c.timeout,
+      select t.ctid as row_id, coalesce(v_taken_at, clock_timestamp()) as at, k.lease, k.routing,
+             coalesce(c.timeout, k.timeout) as timeout,
              case when t.uncertain then t.first_sent_at + c.key_retention end as key_until,
              case when c.contract = 'TRANSACTIONAL' then 'RUN'::task_action
                   when c.contract = 'QUERYABLE' and t.uncertain then 'QUERY'

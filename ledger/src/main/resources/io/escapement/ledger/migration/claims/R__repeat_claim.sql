@@ -29,7 +29,7 @@ begin
   having count(*) > 0;
   for v_lease in
     select l.* from task t join kind k on k.name = t.kind join channel c on c.name = t.channel,
-      lease_of(t, k.routing, c.timeout) l
+      lease_of(t, k.routing, coalesce(c.timeout, k.timeout)) l
     where t.id = any(c_granted) and t.lease_owner = p_owner and state_of(t) = 'CLAIMED'
     order by t.due_at, t.id
   loop

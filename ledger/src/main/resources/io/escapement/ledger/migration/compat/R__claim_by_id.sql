@@ -5,9 +5,9 @@ create or replace function escapement.answer_of(l escapement.task_lease, r escap
 language sql immutable parallel safe
 return case when l.task_id is not null
   then (l.task_id, 'CLAIMED', 'CLAIMED', l.attempt, l.tenant, l.kind, l.channel, l.slot, l.action, l.uncertain,
-    l.address, l.lease_micros, l.timeout_micros, l.due_at, l.claimed_at, l.tries_left, l.idempotency_key,
-    l.namespace, l.event_id, l.subject, l.content_type, l.value, l.accepted_at, l.traceparent, null, null,
-    l.baggage)::escapement.claim_answer
+    l.address, l.lease_micros, case when l.action <> 'RUN' then l.timeout_micros end, l.due_at, l.claimed_at,
+    l.tries_left, l.idempotency_key, l.namespace, l.event_id, l.subject, l.content_type, l.value, l.accepted_at,
+    l.traceparent, null, null, l.baggage)::escapement.claim_answer
   else (r.task_id, case when r.reason = 'LIMITED' and p_waiter is null then 'PAUSED' else r.reason end, r.state,
     r.lost_leases, r.tenant, r.kind, r.channel, r.slot, null, null, null, null, null, r.due_at, null,
     r.spare_tries, null, null, null, null, null, null, null, null, r.limit_scope, r.retry_micros,

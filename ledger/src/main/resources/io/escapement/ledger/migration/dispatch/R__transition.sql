@@ -150,7 +150,6 @@ begin
           || case when r.publishes then result_field(r.effect, i.traceparent) else '' end
       end), chr(10) order by r.ord)
     from ruled r, lateral (select namespace, event_id, traceparent from intent where id = r.intent_id offset 0) i
-    where r.next_due_at is not null or (select yes from outbox_stores_events())
     -- Each result gets a row of its own, so that rows stay small.
     group by case when r.publishes then r.ord end
   )

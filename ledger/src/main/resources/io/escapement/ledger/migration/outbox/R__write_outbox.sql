@@ -1,9 +1,3 @@
--- Whether the writer stores events. If not, a caller may skip building all but the hints. It is inlined.
-create or replace function escapement.outbox_stores_events() returns table (yes boolean)
-language sql stable begin atomic
-  select kafka from escapement.kafka_mode;
-end;
-
 -- The outbox's writer. Hints also become wake-ups. Without Kafka, nothing is stored.
 --
 -- A transaction that admits and then claims sets escapement.admitted to an empty array. Hints are then
@@ -33,7 +27,7 @@ begin
   elsif strpos(new.events, chr(10) || c_hint) > 0 or new.events ^@ c_hint then
     v_nothing := wake_queues(new.events);
   end if;
-  if (select yes from outbox_stores_events()) then
+  if (select kafka from kafka_mode) then
     return new;
   end if;
   return null;

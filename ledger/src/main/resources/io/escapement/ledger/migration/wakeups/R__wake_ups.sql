@@ -224,3 +224,19 @@ begin
     where n.id is not null having count(*) > 0;
   end if;
 end $$;
+
+-- Wakes those who wait for marked tasks, after the marks' commits. Returns whether anybody waits for any task.
+create or replace function escapement.internal_wake_waiters(p_tasks bigint[]) returns boolean
+language plpgsql security definer set search_path = escapement, pg_temp
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
+as $$
+begin
+  if ends_are_awaited() then
+    perform wake_waiters(p_tasks);
+    -- The commit waits only briefly for another one that notifies.
+    perform internal_send_wake_ups(internal_take_wake_ups()), set_config('lock_timeout', '100ms', true);
+    return true;
+  end if;
+  return false;
+end $$;
+grant execute on function escapement.internal_wake_waiters to escapement_dispatcher;
