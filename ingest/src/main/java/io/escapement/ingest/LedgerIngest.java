@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LedgerIngest implements AutoCloseable {
 
-  /** For another job. After that, a job opens a further connection. */
-  private static final Duration LONGEST_WAIT = Duration.ofMillis(100);
+  /** For other jobs, whose first turns are slow. After that, a job opens a further connection. */
+  private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
 
   private final IngestLedger ledger;
   private final List<String> warnings;
