@@ -5078,7 +5078,7 @@ function escapement.internal_claim(p_owner text, p_waiter text, p_queue text, p_
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 4a7a8e531419b7fe671fb55c96c7fcd1
+  body babe88ecf8fd6b58337d3341d490d9d7
 grant execute to escapement_dispatcher
 comment Chooses due tasks of a queue and leases them, as far as p_room, pauses, limits and the login's rights
 allow. Tenants share the claim by their weights, and a tenant's lanes get equal shares. Each lane is

@@ -7,6 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** All functions that hand out claimed tasks answer in one shape, which can grow. */
 class ClaimAnswerPostgresTest {
@@ -76,6 +78,28 @@ class ClaimAnswerPostgresTest {
     }
     assertThat(worker.run("select timeout_micros is null from claimed_by('me', '{" + task + "}')"))
         .containsExactly("t");
+  }
+
+  /** With a limit or an old snapshot, that call could lock a row. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          select                                       | read committed  | 1
+          select                                       | repeatable read | 0
+          select set_dispatch_limit('kind', 'work', 1) | read committed  | 0
+          """)
+  void anIdleSearchPlansTheLease(String setUp, String isolation, int calls) {
+    worker.run(setUp);
+    worker.run("set track_functions = 'pl'; begin isolation level " + isolation);
+    assertThat(worker.run("select event_id from worker_fetch('me', 'default')")).isEmpty();
+    assertThat(
+            worker.number(
+                "select coalesce(sum(calls), 0) from pg_stat_xact_user_functions where funcname = 'lease_tasks'"))
+        .isEqualTo(calls);
+    worker.run("rollback");
   }
 
   /** Plans are kept until the tables are analyzed again. */
