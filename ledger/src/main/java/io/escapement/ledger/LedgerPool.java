@@ -18,9 +18,16 @@ final class LedgerPool extends HikariDataSource {
   /** Then a connection that only a burst has needed is closed. */
   private static final Duration IDLE_LIMIT = Duration.ofSeconds(30);
 
+  /**
+   * HikariCP opens a spare connection if none is idle at its first check, after 100 ms. That is
+   * usual while a part starts, so the pool wants no idle connection for this long.
+   */
+  private static final Duration START = Duration.ofSeconds(1);
+
   private final LedgerConfig config;
   private final Role role;
   private final TransactionSettings transactions;
+  private final long startNanos = System.nanoTime();
 
   LedgerPool(
       LedgerConfig config, Role role, TransactionSettings transactions, MeterRegistry registry) {
@@ -28,6 +35,15 @@ final class LedgerPool extends HikariDataSource {
     this.config = config;
     this.role = role;
     this.transactions = transactions;
+    setMinimumIdle(config.poolSize() > 1 ? 0 : 1);
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    if (getMinimumIdle() == 0 && System.nanoTime() - startNanos > START.toNanos()) {
+      setMinimumIdle(1); // otherwise a full pool replaces no broken connection for those who wait
+    }
+    return super.getConnection();
   }
 
   private static HikariConfig settings(LedgerConfig config, Role role, MeterRegistry registry) {

@@ -57,9 +57,26 @@ class ConnectionsPostgresTest {
   void onlyAPoolThatCanShrinkHasAShortIdleTimeout() {
     try (LedgerPool two = Connections.open(db.config().withPoolSize(2), Role.READER, db.meters());
         LedgerPool one = Connections.open(db.config().withPoolSize(1), Role.INGEST, db.meters())) {
-      assertThat(two.getMinimumIdle()).isOne();
       assertThat(two.getIdleTimeout()).isEqualTo(Duration.ofSeconds(30).toMillis());
       assertThat(one.getIdleTimeout()).isEqualTo(new HikariConfig().getIdleTimeout());
+    }
+  }
+
+  @Test
+  void aPoolOpensNoSpareConnectionWhileItStarts() throws SQLException {
+    try (LedgerPool pool =
+        Connections.open(db.config().withPoolSize(2), Role.READER, db.meters())) {
+      try (Connection _ = pool.getConnection()) {
+        await()
+            .during(Duration.ofMillis(500))
+            .until(() -> pool.getHikariPoolMXBean().getTotalConnections() == 1);
+      }
+      await()
+          .until(
+              () -> {
+                pool.getConnection().close();
+                return pool.getMinimumIdle() == 1;
+              });
     }
   }
 
