@@ -20,7 +20,8 @@ final class LedgerPool extends HikariDataSource {
 
   /**
    * HikariCP opens a spare connection if none is idle at its first check, after 100 ms. That is
-   * usual while a part starts, so the pool wants no idle connection for this long.
+   * usual while a part starts, so the pool wants no idle connection until its first use after this
+   * long.
    */
   private static final Duration START = Duration.ofSeconds(1);
 

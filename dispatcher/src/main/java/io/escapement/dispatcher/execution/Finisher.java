@@ -135,8 +135,8 @@ public final class Finisher implements Loop.Body {
         signal(keysWanted);
         return;
       }
-      nanos -= step;
       awaited = awaited && waiters.wake();
+      nanos = Math.min(nanos - step, nextMarksNanos - nanoClock.getAsLong());
     }
   }
 

@@ -8,6 +8,7 @@ import io.escapement.ledger.wake.ProcessWakeUps;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -17,22 +18,22 @@ class RemoteWaitersPostgresTest {
   private static final String UNFINALIZED =
       "select count(*) from escapement.task where state = 'CLAIMED'";
 
+  private static final String FINALIZE_NOTHING =
+      """
+      create or replace function escapement.fitting_marks(p_tasks bigint[]) returns bigint[]
+      return '{}'::bigint[]""";
+  private static final String AWAITED =
+      "create or replace function escapement.ends_are_awaited() returns boolean return true";
+
   @AutoClose private final PoolFixture f = new PoolFixture();
   private final List<String> heard = new CopyOnWriteArrayList<>();
 
   @Test
-  void theyAreWokenBeforeTheirTasksAreFinalized() throws InterruptedException {
-    f.db.execute(
-        """
-        create or replace function escapement.fitting_marks(p_tasks bigint[]) returns bigint[]
-        return '{}'::bigint[]""");
-    Runnable unsubscribe =
-        new ProcessWakeUps(f.db.config()).subscribe((line, _) -> !heard.add(line));
-    try {
-      await().until(() -> heard.contains("listening"));
+  void theyAreWokenBeforeTheirTasksAreFinalized() throws Exception {
+    f.db.execute(FINALIZE_NOTHING);
+    try (var _ = listen()) {
       runTask();
-      f.db.execute(
-          "create or replace function escapement.ends_are_awaited() returns boolean return true");
+      f.db.execute(AWAITED);
       runTask();
       f.clock.advance(Duration.ofMillis(100));
       runTask();
@@ -44,9 +45,45 @@ class RemoteWaitersPostgresTest {
           .filteredOn(line -> line.startsWith("ends"))
           .containsExactly(endOf(3), endOf(4));
       assertThat(f.db.number(UNFINALIZED)).isEqualTo(4);
-    } finally {
-      unsubscribe.run();
+      f.clock.advance(Duration.ofSeconds(-1)); // so the pause for keys lasts that long
+      assertThat(f.finisher.runOnce()).isEqualTo(RemoteWaiters.GATHER);
     }
+  }
+
+  @Test
+  void theyAreWokenWhileTheFinisherWaitsForABatch() throws Exception {
+    f.db.execute(FINALIZE_NOTHING + "; " + AWAITED);
+    Finisher finisher = new Finisher(f.ledger, Duration.ofDays(1), (_, _) -> {}, f.clock);
+    f.submit(3, _ -> "tenant");
+    f.serve(1, handler(1, PoolFixture::charge));
+    List<InFlightTask> tasks = f.lease(Duration.ZERO);
+    f.clock.advance(Duration.ofHours(2));
+    finisher.marked(tasks.get(0).claimed());
+    finisher.runOnce();
+    f.clock.advance(Duration.ofHours(-1)); // so the next batch is an hour away
+
+    try (var _ = listen()) {
+      finisher.marked(tasks.get(1).claimed());
+      FutureTask<Duration> turn = new FutureTask<>(finisher::runOnce);
+      Thread.ofVirtual().start(turn);
+      await().until(() -> heard.contains(endOf(2)));
+      finisher.marked(tasks.get(2).claimed());
+      await().until(() -> heard.contains(endOf(3)));
+      assertThat(turn).isNotDone();
+
+      f.clock.advance(Duration.ofHours(2));
+      await().until(turn::isDone);
+      assertThat(turn.get()).isZero();
+    }
+  }
+
+  @Test
+  void theCommitOfTheirWakeUpWaitsOnlyBriefly() {
+    f.db.execute(AWAITED);
+    assertThat(
+            f.db.column(
+                "select current_setting('lock_timeout') from escapement.internal_wake_waiters('{}')"))
+        .containsExactly("100ms");
   }
 
   @Test
@@ -55,6 +92,13 @@ class RemoteWaitersPostgresTest {
         "revoke execute on function escapement.internal_wake_waiters from escapement_dispatcher");
     runTask();
     assertThat(f.db.number(UNFINALIZED)).isZero();
+  }
+
+  private AutoCloseable listen() {
+    Runnable unsubscribe =
+        new ProcessWakeUps(f.db.config()).subscribe((line, _) -> !heard.add(line));
+    await().until(() -> heard.contains("listening"));
+    return unsubscribe::run;
   }
 
   private void runTask() throws InterruptedException {

@@ -6,8 +6,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
@@ -36,11 +34,11 @@ public final class Loops {
 
   /**
    * Loops whose turns wait for each other, so that one connection serves them all. A turn that is
-   * blocked delays the others only by {@code longestWait}.
+   * blocked delays the others only for its first {@code longestWait}.
    */
   public static Loops oneAtATime(LongSupplier nanoClock, Duration longestWait) {
-    Lock turn = new ReentrantLock(true);
-    return new Loops(nanoClock, body -> new OneAtATime(body, turn, longestWait));
+    OneAtATime.Turn turn = new OneAtATime.Turn(nanoClock, longestWait);
+    return new Loops(nanoClock, body -> new OneAtATime(body, turn));
   }
 
   /** The name is that of the thread, and must be unique in the part. */

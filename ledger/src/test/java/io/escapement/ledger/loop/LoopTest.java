@@ -64,6 +64,20 @@ class LoopTest {
   }
 
   @Test
+  void noLoopWaitsForATurnThatHasBeenBlockedForLong() {
+    Loops taking = Loops.oneAtATime(clock, HOUR);
+    Semaphore blocked = new Semaphore(0);
+    try (Loop _ = taking.repeat("blocked", HOUR, blocked::acquire)) {
+      await().until(blocked::hasQueuedThreads);
+      clock.advance(HOUR);
+      try (Loop _ = taking.repeat("other", HOUR, () -> turns.add(Thread.currentThread()))) {
+        await().until(() -> turns.size() == 1);
+        blocked.release();
+      }
+    }
+  }
+
+  @Test
   void aFailureIsReportedUntilATurnSucceeds() throws InterruptedException {
     unstarted.runOnce();
     clock.advance(HOUR);
