@@ -236,7 +236,9 @@ final class LedgerRows implements AutoCloseable {
         create function escapement.internal_claim_tasks(owner text, waiter text, tasks bigint[], kinds text[],
           channels text[], max_lost int) returns table (leased escapement.claim_answer, refused public.refusal)
         language sql as $$
-          select case when answer = 'CLAIMED' then a end, case when answer <> 'CLAIMED' then
+          select case when answer = 'CLAIMED' then
+            jsonb_populate_record(a, jsonb_build_object('timeout_micros', coalesce(timeout_micros, lease_micros))) end,
+            case when answer <> 'CLAIMED' then
             (task_id, case when limit_scope is null then answer else 'LIMITED' end, state, tenant, kind, channel,
              due_at, attempt, tries_left, limit_scope, retry_micros, slot)::public.refusal end
           from escapement.claim(owner, kinds, tasks, channels, max_lost, waiter) a $$;
