@@ -276,7 +276,7 @@ begin
   if v_admitted <> '{}' then
     perform hint_waiting(v_admitted);
   end if;
-  -- After an ANALYZE, planning a lease takes longer than a whole claim. So an idle search does it.
+  -- After an ANALYZE, planning a lease takes about as long as a whole claim. So an idle search does it.
   if p_search and v_room is null and not v_limited and current_setting('transaction_isolation') = 'read committed' then
     perform lease_tasks(p_owner, p_waiter, '{}', p_kinds, p_channels, f.pauses, 0, null, p_worker);
   end if;
