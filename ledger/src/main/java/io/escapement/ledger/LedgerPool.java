@@ -20,8 +20,7 @@ final class LedgerPool extends HikariDataSource {
 
   /**
    * HikariCP opens a spare connection if none is idle at its first check, after 100 ms. That is
-   * usual while a part starts, so the pool wants no idle connection until its first use after this
-   * long.
+   * usual while a part starts. So minimumIdle is 0 until the pool is used after this time.
    */
   private static final Duration START = Duration.ofSeconds(1);
 
