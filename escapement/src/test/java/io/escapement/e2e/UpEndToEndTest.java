@@ -28,7 +28,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -285,22 +284,19 @@ class UpEndToEndTest {
   void ctrlCDuringTheStartIsNoError() throws Exception {
     Distribution.Started up =
         escapement.start("up", "--no-kafka", "--data-dir=interrupted", "--up-postgres-port=0");
-    ProcessHandle provider =
-        await()
-            .until(
-                () ->
-                    up.process()
-                        .children()
-                        .filter(child -> child.info().command().orElse("").endsWith("/java"))
-                        .findAny(),
-                Optional::isPresent)
-            .orElseThrow();
+    await().until(() -> createsDatabaseFiles(up) || up.read().out().contains("migrating"));
     up.process().toHandle().destroy();
-    provider.destroy();
+    up.process().children().forEach(ProcessHandle::destroy);
 
     up.process().waitFor();
     assertThat(up.read().err()).isEmpty();
     assertThat(up.read().exit()).isIn(130, 0);
+  }
+
+  private static boolean createsDatabaseFiles(Distribution.Started up) {
+    return up.process()
+        .children()
+        .anyMatch(child -> child.info().command().orElse("").endsWith("/initdb"));
   }
 
   private static PartProcess up() {

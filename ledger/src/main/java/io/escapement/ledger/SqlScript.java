@@ -50,18 +50,19 @@ record SqlScript(String name, String text) {
   /** A start needs them several times. */
   private static volatile SoftReference<List<SqlScript>> packaged = new SoftReference<>(null);
 
+  /** A line end, because a search for {@code ^} takes several times as long. */
   private static final Pattern FUNCTION =
-      Pattern.compile(
-          "^create or replace (function|procedure) (escapement\\.\\w+)", Pattern.MULTILINE);
+      Pattern.compile("\ncreate or replace (function|procedure) (escapement\\.\\w+)");
 
   /**
    * The statements that take a migration's functions from {@code public}, unless it grants them.
    */
   static String revocations(String migration) {
+    boolean grantsAny = migration.contains(" to public");
     return FUNCTION
-        .matcher(migration)
+        .matcher("\n" + migration)
         .results()
-        .filter(found -> !migration.contains(found.group(2) + " to public"))
+        .filter(found -> !(grantsAny && migration.contains(found.group(2) + " to public")))
         .map(found -> "revoke all on " + found.group(1) + " " + found.group(2) + " from public;\n")
         .collect(Collectors.joining());
   }

@@ -18,6 +18,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +69,14 @@ public final class Monitoring implements AutoCloseable {
     return monitoring;
   }
 
+  /** Loads JMX and the libraries for metrics, so that parts and {@link #open} start sooner. */
+  public static void preload() {
+    ManagementFactory.getPlatformMBeanServer();
+    PrometheusMeterRegistry unused = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    bindJvm(unused);
+    unused.close();
+  }
+
   private static HttpServer bind(String address) {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon);
@@ -102,10 +111,7 @@ public final class Monitoring implements AutoCloseable {
         .meterFilter(
             MeterFilter.deny(
                 id -> id.getName().startsWith("kafka.") && id.getTag("topic") != null));
-    new JvmMemoryMetrics().bindTo(registry);
-    new JvmThreadMetrics().bindTo(registry);
-    new ProcessorMetrics().bindTo(registry);
-    new FileDescriptorMetrics().bindTo(registry);
+    bindJvm(registry);
     pauses.bindTo(registry);
     String version = Monitoring.class.getPackage().getImplementationVersion();
     Gauge.builder("escapement.info", () -> 1)
@@ -119,6 +125,13 @@ public final class Monitoring implements AutoCloseable {
     server.createContext("/metrics", one -> answer(one, 200, TEXT, registry.scrape()));
     server.createContext("/health", this::health);
     server.start();
+  }
+
+  private static void bindJvm(PrometheusMeterRegistry registry) {
+    new JvmMemoryMetrics().bindTo(registry);
+    new JvmThreadMetrics().bindTo(registry);
+    new ProcessorMetrics().bindTo(registry);
+    new FileDescriptorMetrics().bindTo(registry);
   }
 
   /** Where it listens; empty if it does not. */

@@ -8,6 +8,7 @@ import io.escapement.config.Key;
 import io.escapement.console.Console;
 import io.escapement.embedded.EmbeddedStack;
 import io.escapement.embedded.TemporaryDatabase;
+import io.escapement.embedded.stub.StubProvider;
 import io.escapement.kafka.Cluster;
 import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
@@ -69,8 +70,9 @@ final class AttachedRun {
     EmbeddedStack.Config servers =
         new EmbeddedStack.Config(
             Files.createTempDirectory("escapement-test"), UpCommand.DATABASE, 0, 0, true);
-    try (LocalEscapement local =
-        LocalEscapement.start(config, servers.creatingTopics(), line -> {})) {
+    try (StubProvider provider = StubProvider.start(StubProvider.Config.ephemeral());
+        LocalEscapement local =
+            LocalEscapement.start(config, servers.creatingTopics(), provider.url(), line -> {})) {
       serve(local.assembly(), local.parts(), "");
     }
   }

@@ -10,6 +10,7 @@ import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
 import io.escapement.embedded.EmbeddedStack;
+import io.escapement.embedded.stub.StubProcess;
 import io.escapement.ledger.TaskState;
 import io.escapement.ledger.admission.Decision;
 import java.io.IOException;
@@ -50,14 +51,21 @@ public final class DemoCommand extends ConfiguredCommand implements OptionalComm
     long startNanos = System.nanoTime();
     StopSignal stop = StopSignal.install();
     Path events = file == null ? shippedEvents() : file;
+    Config config = demoConfig();
     EmbeddedStack.Config servers =
         new EmbeddedStack.Config(
             Files.createTempDirectory("escapement-demo"), UpCommand.DATABASE, 0, 0, true);
     DemoResult result;
-    try (LocalEscapement local =
-        stop.whileStarting(() -> LocalEscapement.start(demoConfig(), servers, this::print))) {
+    try (DemoProvider provider = stop.whileStarting(() -> new DemoProvider(StubProcess.start()));
+        LocalEscapement local =
+            stop.whileStarting(
+                () ->
+                    LocalEscapement.start(
+                        config, servers, provider.stub().url().toString(), this::print))) {
       print("sending the events of " + events, "");
-      result = new DemoRun(local, events, stop.requested()::isDone, new ProgressLine(out())).run();
+      result =
+          new DemoRun(local, provider, events, stop.requested()::isDone, new ProgressLine(out()))
+              .run();
     }
     return report(result, Duration.ofNanos(System.nanoTime() - startNanos));
   }

@@ -12,6 +12,7 @@ import java.util.List;
 
 /**
  * An external provider for the demo (the stub in its own process) and the channel that calls it.
+ * {@code up} has the channel too, with a stub in the same process, which starts sooner.
  */
 record DemoProvider(StubProcess stub) implements AutoCloseable {
 
@@ -39,7 +40,7 @@ record DemoProvider(StubProcess stub) implements AutoCloseable {
    *
    * @return false if the ledger was created by a version without this channel
    */
-  boolean configure(Ledger reader, Path directory) {
+  static boolean configure(Ledger reader, String url, Path directory) {
     if (reader.channels().stream().noneMatch(channel -> channel.name().equals(CHANNEL))) {
       return false;
     }
@@ -49,13 +50,13 @@ record DemoProvider(StubProcess stub) implements AutoCloseable {
           directory.resolve(CHANNEL + ".properties"),
           """
           # Written at each start, because the provider's port changes.
-          url = %s
+          url = %s/messages
           replay = 200
           refused = 503
           rejected = 400
           message-id-header = X-Message-Id
           """
-              .formatted(stub.messages()));
+              .formatted(url));
       return true;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

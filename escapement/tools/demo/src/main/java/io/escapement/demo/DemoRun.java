@@ -30,14 +30,21 @@ final class DemoRun {
   private static final int BLOCK = 100;
 
   private final LocalEscapement local;
+  private final DemoProvider provider;
   private final List<Line> lines = new ArrayList<>();
   private final BooleanSupplier stopped;
   private final ProgressLine output;
   private int sent;
 
   /** Reads the file; {@link #run} sends its events. */
-  DemoRun(LocalEscapement local, Path file, BooleanSupplier stopped, ProgressLine output) {
+  DemoRun(
+      LocalEscapement local,
+      DemoProvider provider,
+      Path file,
+      BooleanSupplier stopped,
+      ProgressLine output) {
     this.local = local;
+    this.provider = provider;
     this.stopped = stopped;
     this.output = output;
     try (RequestFile requests = RequestFile.checked(file)) {
@@ -79,7 +86,7 @@ final class DemoRun {
           reader.counts(),
           local.stack().number("select count(*) from escapement.effect"),
           local.stack().number("select count(*) from " + BookingHandler.TABLE),
-          local.provider().counts(),
+          provider.counts(),
           reader.lateness(),
           DemoReminders.exchange(assembly.config()),
           reader.audit());
@@ -103,14 +110,14 @@ final class DemoRun {
       LockSupport.parkNanos(startNanos + i * intervalNanos - System.nanoTime());
       requireNotStopped();
       if (i % BLOCK == 0) {
-        local.provider().loseAnswers(i % (4 * BLOCK) == 0);
+        provider.loseAnswers(i % (4 * BLOCK) == 0);
       }
       send(client, lines.get(i), answers);
       if (output.isDue()) {
         output.show(progress.get().line());
       }
     }
-    local.provider().loseAnswers(false);
+    provider.loseAnswers(false);
   }
 
   private void awaitEnd(Supplier<DemoProgress> progress) {

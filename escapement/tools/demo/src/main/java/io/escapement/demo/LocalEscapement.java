@@ -19,7 +19,6 @@ import io.escapement.dispatcher.Extensions;
 import io.escapement.dispatcher.http.HttpChannel;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
-import io.escapement.embedded.stub.StubProcess;
 import io.escapement.kafka.KafkaMode;
 import io.escapement.ledger.LedgerUnavailableException;
 import io.escapement.ledger.operations.OperatorLedger;
@@ -34,35 +33,37 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** PostgreSQL, Kafka, all parts and the demo's provider, started on this machine. */
-record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly assembly, Parts parts)
+/** PostgreSQL, Kafka and all parts, started on this machine. */
+record LocalEscapement(EmbeddedStack stack, Assembly assembly, Parts parts)
     implements AutoCloseable {
 
   static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
 
   static LocalEscapement start(
-      Config config, EmbeddedStack.Config servers, Consumer<String> output) {
-    return start(config, servers, false, output);
+      Config config, EmbeddedStack.Config servers, String provider, Consumer<String> output) {
+    return start(config, servers, provider, false, output);
   }
 
-  /** With {@code sample}, it also defines the kinds and schedules of the sample traffic. */
+  /**
+   * With {@code sample}, it also defines the kinds and schedules of the sample traffic.
+   *
+   * @param provider the base URL of the stub that the demo's channel calls
+   */
   static LocalEscapement start(
-      Config config, EmbeddedStack.Config servers, boolean sample, Consumer<String> output) {
+      Config config,
+      EmbeddedStack.Config servers,
+      String provider,
+      boolean sample,
+      Consumer<String> output) {
     requireKafkaForSample(config, sample);
     EmbeddedStack.Config needed = neededServers(config, servers);
     output.accept(
         "starting PostgreSQL%s in %s"
             .formatted(needed.withBroker() ? " and Kafka" : "", servers.directory()));
-    // Its JVM starts while the servers do.
-    CompletableFuture<DemoProvider> starting =
-        CompletableFuture.supplyAsync(
-            () -> new DemoProvider(StubProcess.start()),
-            Thread.ofPlatform().daemon().name("provider-start")::start);
+    Preload.start();
     Parts parts = new Parts();
     EmbeddedStack stack = null;
     try {
@@ -81,7 +82,6 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
         }
       }
       assembly.createTopics(List.of());
-      DemoProvider provider = await(starting);
       output.accept(
           "starting " + (kafka ? "relay, dispatcher, ingest and views" : "dispatcher and ingest"));
       if (kafka) {
@@ -93,9 +93,9 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
         parts.add(assembly.startViews());
       }
       parts.awaitReady(READY_TIMEOUT);
-      return new LocalEscapement(stack, provider, assembly, parts);
+      return new LocalEscapement(stack, assembly, parts);
     } catch (RuntimeException e) {
-      closeAfter(e, parts, starting.exceptionally(_ -> null).join(), stack);
+      closeAfter(e, parts, stack);
       throw e;
     }
   }
@@ -138,19 +138,11 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
     }
   }
 
-  private static DemoProvider await(CompletableFuture<DemoProvider> starting) {
-    try {
-      return starting.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
-  }
-
   /**
    * Runs the demo's handlers and any others on the class path, each class once. If there are no
    * others, the configured queues are left to the user's own dispatchers.
    */
-  private static Part startDispatcher(Assembly assembly, DemoProvider provider, Path directory) {
+  private static Part startDispatcher(Assembly assembly, String provider, Path directory) {
     Config config = assembly.config();
     Map<Class<?>, TaskHandler> handlers = new LinkedHashMap<>();
     for (TaskHandler own :
@@ -163,7 +155,7 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
     List<TaskHandler> all = new ArrayList<>(handlers.values());
     List<Channel> channels = new ArrayList<>();
     try (ReadLedger reader = new ReadLedger(config.ledger())) {
-      if (provider.configure(reader, directory)) {
+      if (DemoProvider.configure(reader, provider, directory)) {
         channels.addAll(HttpChannel.load(directory));
       }
       // Also if no sample is wanted now: its kinds stay, and its last requests may still be in
@@ -185,22 +177,17 @@ record LocalEscapement(EmbeddedStack stack, DemoProvider provider, Assembly asse
         .startDispatcher(all, channels);
   }
 
-  /** Stops ingest, dispatcher, relay, provider, Kafka and PostgreSQL, in this order. */
+  /** Stops ingest, dispatcher, relay, Kafka and PostgreSQL, in this order. */
   @Override
   public void close() throws IOException {
-    try (stack;
-        provider) {
+    try (stack) {
       parts.close();
     }
   }
 
   private static void closeAfter(
-      RuntimeException cause,
-      Parts parts,
-      @Nullable DemoProvider provider,
-      @Nullable EmbeddedStack stack) {
-    try (stack;
-        provider) {
+      RuntimeException cause, Parts parts, @Nullable EmbeddedStack stack) {
+    try (stack) {
       parts.close();
     } catch (IOException | RuntimeException e) {
       cause.addSuppressed(e);

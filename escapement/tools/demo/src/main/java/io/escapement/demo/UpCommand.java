@@ -15,6 +15,7 @@ import io.escapement.demo.sample.SampleHandler;
 import io.escapement.demo.sample.SampleTraffic;
 import io.escapement.embedded.EmbeddedDatabase;
 import io.escapement.embedded.EmbeddedStack;
+import io.escapement.embedded.stub.StubProvider;
 import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,9 +84,12 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
     if (sample) {
       Logging.hideFromConsole(SampleHandler::isExpected);
     }
-    try (LocalEscapement local =
+    try (StubProvider provider = StubProvider.start(StubProvider.Config.ephemeral());
+        LocalEscapement local =
             stop.whileStarting(
-                () -> LocalEscapement.start(config, servers, sample, this::printProgress));
+                () ->
+                    LocalEscapement.start(
+                        config, servers, provider.url(), sample, this::printProgress));
         Monitoring monitoring = Monitoring.open(config, local.parts());
         Console console = openConsole(local.assembly().config())) {
       logTo(servers.directory().resolve("logs"));

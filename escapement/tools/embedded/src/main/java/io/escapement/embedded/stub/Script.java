@@ -23,11 +23,16 @@ record Script(List<Step<CallAction>> calls, List<Step<QueryAction>> queries) {
 
   private static final String EXAMPLE = "{\"calls\":[\"accept\"],\"queries\":[\"find\"]}";
 
-  private static final JsonMapper JSON =
-      JsonMapper.builder()
-          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-          .build();
+  /** In a class of its own, so that a stub starts without loading Jackson. */
+  private static final class Json {
+    static final JsonMapper STRICT =
+        JsonMapper.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .build();
+
+    private Json() {}
+  }
 
   static Script read(byte[] json) {
     return of(parse(json));
@@ -55,7 +60,7 @@ record Script(List<Step<CallAction>> calls, List<Step<QueryAction>> queries) {
 
   private static JsonNode parse(byte[] json) {
     try {
-      return JSON.readTree(json);
+      return Json.STRICT.readTree(json);
     } catch (JacksonException e) {
       throw new RequestException(
           400, "invalid JSON: " + e.getOriginalMessage().lines().findFirst().orElse(""));
