@@ -13,10 +13,11 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the state of the ledger in the background, so that no page waits for it. It reads every ten
- * seconds while the console has visitors, and otherwise once a minute.
+ * Reads the state of the ledger in the background, so that only a page in the first seconds waits
+ * for it. It reads every ten seconds while the console has visitors, and otherwise once a minute.
  */
 final class Watch implements Loop.Body, AutoCloseable {
 
@@ -31,18 +32,13 @@ final class Watch implements Loop.Body, AutoCloseable {
   private long writtenBytes;
   private Instant writtenAt;
   private volatile long visitedNanos = System.nanoTime();
-  private volatile View view;
+  private volatile @Nullable View view;
 
-  /**
-   * Reads the first state.
-   *
-   * @throws io.escapement.ledger.LedgerException if the ledger does not answer
-   */
+  /** Throws a {@link io.escapement.ledger.LedgerException} if the ledger does not answer. */
   Watch(ConsoleLedger ledger) {
     this.ledger = ledger;
     this.writtenBytes = ledger.writtenBytes();
     this.writtenAt = Instant.now();
-    this.view = read();
     this.loop = new Loops(System::nanoTime).startAfter(INTERVAL, "escapement-console", this);
   }
 
@@ -54,7 +50,13 @@ final class Watch implements Loop.Body, AutoCloseable {
     if (wasIdle) {
       refresh();
     }
-    return view;
+    View known = view;
+    return known == null ? readFirst() : known;
+  }
+
+  private synchronized View readFirst() {
+    View known = view;
+    return known == null ? read() : known;
   }
 
   /** Reads the state now, and waits a moment for it, so that the next page shows a change. */
@@ -71,7 +73,7 @@ final class Watch implements Loop.Body, AutoCloseable {
   @Override
   public Duration runOnce() {
     CountDownLatch thisRead = nextRead.getAndSet(new CountDownLatch(1));
-    view = read();
+    read();
     thisRead.countDown();
     return pause();
   }
@@ -79,7 +81,10 @@ final class Watch implements Loop.Body, AutoCloseable {
   /** The console has no health of its own, so its pages show the failure. */
   @Override
   public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
-    view = view.failed(Texts.oneLine(failure));
+    View known = view;
+    if (known != null) {
+      view = known.failed(Texts.oneLine(failure));
+    }
     return Optional.of(pause());
   }
 
@@ -91,7 +96,7 @@ final class Watch implements Loop.Body, AutoCloseable {
     return System.nanoTime() - visitedNanos > IDLE_INTERVAL.toNanos();
   }
 
-  private View read() {
+  private synchronized View read() {
     Status status = ledger.status();
     long written = ledger.writtenBytes();
     Instant now = Instant.now();
@@ -99,15 +104,18 @@ final class Watch implements Loop.Body, AutoCloseable {
     double logPerSecond = (written - writtenBytes) / seconds;
     writtenBytes = written;
     writtenAt = now;
-    return new View(
-        status,
-        ledger.work(),
-        ledger.slots(),
-        ledger.kindChannels(),
-        ledger.parkedGroups().stream().mapToLong(Rows.ParkedGroup::calls).sum(),
-        ledger.retrying(),
-        logPerSecond,
-        null);
+    View read =
+        new View(
+            status,
+            ledger.work(),
+            ledger.slots(),
+            ledger.kindChannels(),
+            ledger.parkedGroups().stream().mapToLong(Rows.ParkedGroup::calls).sum(),
+            ledger.retrying(),
+            logPerSecond,
+            null);
+    view = read;
+    return read;
   }
 
   @Override

@@ -1,16 +1,26 @@
 package io.escapement.demo;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.escapement.assembly.Assembly;
 import io.escapement.assembly.Monitoring;
+import io.escapement.dispatcher.Dispatcher;
+import io.escapement.ledger.Ledger;
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
 import java.security.NoSuchAlgorithmException;
 import java.sql.DriverManager;
+import java.util.Collections;
+import java.util.List;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Initializes the libraries that the parts need, while PostgreSQL creates its files and the ledger
- * on one core. It only saves time.
+ * Loads what the parts need, while PostgreSQL creates its files and the ledger on one core. It only
+ * saves time.
  */
 final class Preload {
 
@@ -22,14 +32,39 @@ final class Preload {
     Thread.ofPlatform().daemon().name("preload").start(Preload::run);
   }
 
+  /** In the order in which the start needs them. */
   private static void run() {
     try {
       DriverManager.getDrivers();
+      linkJarOf(Ledger.class);
       new ObjectMapper();
       SSLContext.getDefault();
+      for (Class<?> member : List.of(Assembly.class, Dispatcher.class)) {
+        linkJarOf(member);
+      }
       Monitoring.preload();
-    } catch (NoSuchAlgorithmException | RuntimeException e) {
-      LOG.debug("a library was not preloaded; the part that needs it reports why", e);
+    } catch (IOException
+        | URISyntaxException
+        | ClassNotFoundException
+        | NoSuchAlgorithmException
+        | RuntimeException
+        | LinkageError e) {
+      LOG.debug("preloading ended early; a part reports it if it needs what is missing", e);
+    }
+  }
+
+  /** Runs none of the classes' code. */
+  private static void linkJarOf(Class<?> member)
+      throws IOException, URISyntaxException, ClassNotFoundException {
+    File file = new File(member.getProtectionDomain().getCodeSource().getLocation().toURI());
+    try (JarFile jar = new JarFile(file)) {
+      for (JarEntry entry : Collections.list(jar.entries())) {
+        if (entry.getName().endsWith(".class")) {
+          String name = entry.getName().replace(".class", "").replace('/', '.');
+          // Reflection makes the JVM verify the class, which takes longer than loading it.
+          var _ = Class.forName(name, false, member.getClassLoader()).getDeclaredConstructors();
+        }
+      }
     }
   }
 }
