@@ -39,6 +39,8 @@ final class LedgerInstall {
       connection.rollback();
       return 0; // another migrator was first
     }
+    // The bodies are the packaged ones, and parsing them takes a tenth of the time.
+    Sql.execute(connection, "set local check_function_bodies = off");
     List<SqlScript> migrations = SqlScript.migrations();
     for (SqlScript step : steps(migrations)) {
       try {

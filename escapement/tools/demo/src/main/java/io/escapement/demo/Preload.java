@@ -9,7 +9,6 @@ import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.security.NoSuchAlgorithmException;
-import java.sql.DriverManager;
 import java.util.Collections;
 import java.util.List;
 import java.util.jar.JarEntry;
@@ -35,7 +34,7 @@ final class Preload {
   /** In the order in which the start needs them. */
   private static void run() {
     try {
-      DriverManager.getDrivers();
+      Class.forName("org.postgresql.Driver");
       linkJarOf(Ledger.class);
       new ObjectMapper();
       SSLContext.getDefault();
