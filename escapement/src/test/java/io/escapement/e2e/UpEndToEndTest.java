@@ -87,6 +87,11 @@ class UpEndToEndTest {
       Result status = escapement.run("status", "--ledger-url=" + jdbcUrl(up));
       assertThat(status.exit()).as(status.toString()).isZero();
       assertThat(status.out()).startsWith("All is well.").contains("(whole ledger)", "lateness: ");
+      // The stub provider answers the demo's channel.
+      String ledger = jdbcUrl(up);
+      count(ledger, "escapement.enqueue('/me', 'call', 'demo.webhook.send', '{}', 'north')");
+      String call = "escapement.requests where event_id = 'call' and state = 'DONE'";
+      await().until(() -> count(ledger, call) == 1);
       Result stopped = up.stop();
       assertThat(stopped.exit()).isZero();
       assertThat(stopped.err()).isEmpty();
