@@ -13,11 +13,10 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the state of the ledger in the background, so that only a page in the first seconds waits
- * for it. It reads every ten seconds while the console has visitors, and otherwise once a minute.
+ * Reads the state of the ledger in the background, so that no page waits for it. It reads every ten
+ * seconds while the console has visitors, and otherwise once a minute.
  */
 final class Watch implements Loop.Body, AutoCloseable {
 
@@ -31,14 +30,22 @@ final class Watch implements Loop.Body, AutoCloseable {
   private final Loop loop;
   private long writtenBytes;
   private Instant writtenAt;
-  private volatile long visitedNanos = System.nanoTime();
-  private volatile @Nullable View view;
 
-  /** Throws a {@link io.escapement.ledger.LedgerException} if the ledger does not answer. */
+  /** Idle at first, so that the first visitor does not see parts that were still starting. */
+  private volatile long visitedNanos = System.nanoTime() - IDLE_INTERVAL.toNanos();
+
+  private volatile View view;
+
+  /**
+   * Reads the first state.
+   *
+   * @throws io.escapement.ledger.LedgerException if the ledger does not answer
+   */
   Watch(ConsoleLedger ledger) {
     this.ledger = ledger;
     this.writtenBytes = ledger.writtenBytes();
     this.writtenAt = Instant.now();
+    this.view = read();
     this.loop = new Loops(System::nanoTime).startAfter(INTERVAL, "escapement-console", this);
   }
 
@@ -50,13 +57,7 @@ final class Watch implements Loop.Body, AutoCloseable {
     if (wasIdle) {
       refresh();
     }
-    View known = view;
-    return known == null ? readFirst() : known;
-  }
-
-  private synchronized View readFirst() {
-    View known = view;
-    return known == null ? read() : known;
+    return view;
   }
 
   /** Reads the state now, and waits a moment for it, so that the next page shows a change. */
@@ -73,7 +74,7 @@ final class Watch implements Loop.Body, AutoCloseable {
   @Override
   public Duration runOnce() {
     CountDownLatch thisRead = nextRead.getAndSet(new CountDownLatch(1));
-    read();
+    view = read();
     thisRead.countDown();
     return pause();
   }
@@ -81,10 +82,7 @@ final class Watch implements Loop.Body, AutoCloseable {
   /** The console has no health of its own, so its pages show the failure. */
   @Override
   public Optional<Duration> onFailure(Throwable failure, int failuresInRow) {
-    View known = view;
-    if (known != null) {
-      view = known.failed(Texts.oneLine(failure));
-    }
+    view = view.failed(Texts.oneLine(failure));
     return Optional.of(pause());
   }
 
@@ -96,7 +94,7 @@ final class Watch implements Loop.Body, AutoCloseable {
     return System.nanoTime() - visitedNanos > IDLE_INTERVAL.toNanos();
   }
 
-  private synchronized View read() {
+  private View read() {
     Status status = ledger.status();
     long written = ledger.writtenBytes();
     Instant now = Instant.now();
@@ -104,18 +102,15 @@ final class Watch implements Loop.Body, AutoCloseable {
     double logPerSecond = (written - writtenBytes) / seconds;
     writtenBytes = written;
     writtenAt = now;
-    View read =
-        new View(
-            status,
-            ledger.work(),
-            ledger.slots(),
-            ledger.kindChannels(),
-            ledger.parkedGroups().stream().mapToLong(Rows.ParkedGroup::calls).sum(),
-            ledger.retrying(),
-            logPerSecond,
-            null);
-    view = read;
-    return read;
+    return new View(
+        status,
+        ledger.work(),
+        ledger.slots(),
+        ledger.kindChannels(),
+        ledger.parkedGroups().stream().mapToLong(Rows.ParkedGroup::calls).sum(),
+        ledger.retrying(),
+        logPerSecond,
+        null);
   }
 
   @Override

@@ -94,12 +94,9 @@ class ConsolePostgresTest {
   }
 
   @Test
-  void theFirstPageThatReachesTheLedgerShowsItsCurrentState() throws Exception {
-    db.execute("alter schema escapement rename to away");
-    assertThat(get("/work").statusCode()).isEqualTo(503);
+  void theFirstPageShowsWhatHappenedSinceTheStart() throws Exception {
     db.execute(
         """
-        alter schema away rename to escapement;
         select escapement.define_kind('added.later');
         select escapement.submit('/shop', 'later-1', 'north', 'added.later', '{}')""");
     assertThat(get("/work").body()).contains("added.later");

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -72,7 +73,8 @@ final class AttachedRun {
             Files.createTempDirectory("escapement-test"), UpCommand.DATABASE, 0, 0, true);
     try (StubProvider provider = StubProvider.start(StubProvider.Config.ephemeral());
         LocalEscapement local =
-            LocalEscapement.start(config, servers.creatingTopics(), provider.url(), line -> {})) {
+            LocalEscapement.start(
+                config, servers.creatingTopics(), provider.url(), Set.of(), line -> {})) {
       serve(local.assembly(), local.parts(), "");
     }
   }

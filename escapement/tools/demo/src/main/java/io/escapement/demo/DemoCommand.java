@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,22 +53,25 @@ public final class DemoCommand extends ConfiguredCommand implements OptionalComm
     StopSignal stop = StopSignal.install();
     Path events = file == null ? shippedEvents() : file;
     Config config = demoConfig();
-    EmbeddedStack.Config servers =
-        new EmbeddedStack.Config(
-            Files.createTempDirectory("escapement-demo"), UpCommand.DATABASE, 0, 0, true);
     DemoResult result;
     try (DemoProvider provider = stop.whileStarting(() -> new DemoProvider(StubProcess.start()));
-        LocalEscapement local =
-            stop.whileStarting(
-                () ->
-                    LocalEscapement.start(
-                        config, servers, provider.stub().url().toString(), this::print))) {
+        LocalEscapement local = start(config, provider, stop)) {
       print("sending the events of " + events, "");
       result =
           new DemoRun(local, provider, events, stop.requested()::isDone, new ProgressLine(out()))
               .run();
     }
     return report(result, Duration.ofNanos(System.nanoTime() - startNanos));
+  }
+
+  private LocalEscapement start(Config config, DemoProvider provider, StopSignal stop)
+      throws IOException {
+    EmbeddedStack.Config servers =
+        new EmbeddedStack.Config(
+            Files.createTempDirectory("escapement-demo"), UpCommand.DATABASE, 0, 0, true);
+    String url = provider.stub().url().toString();
+    return stop.whileStarting(
+        () -> LocalEscapement.start(config, servers, url, Set.of(), this::print));
   }
 
   /** The demo shows Kafka. The lost answers of the provider must not be treated as an outage. */

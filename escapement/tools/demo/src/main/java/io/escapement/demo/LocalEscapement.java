@@ -10,6 +10,7 @@ import io.escapement.compat.LegacyExtensions;
 import io.escapement.config.Config;
 import io.escapement.config.ConfigException;
 import io.escapement.config.Key;
+import io.escapement.console.Console;
 import io.escapement.demo.handlers.BookingHandler;
 import io.escapement.demo.handlers.InvoiceHandler;
 import io.escapement.demo.handlers.ReminderHandler;
@@ -33,31 +34,32 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** PostgreSQL, Kafka and all parts, started on this machine. */
-record LocalEscapement(EmbeddedStack stack, Assembly assembly, Parts parts)
+record LocalEscapement(
+    EmbeddedStack stack, Assembly assembly, Parts parts, @Nullable Console console)
     implements AutoCloseable {
 
   static final Duration READY_TIMEOUT = Duration.ofSeconds(30);
 
-  static LocalEscapement start(
-      Config config, EmbeddedStack.Config servers, String provider, Consumer<String> output) {
-    return start(config, servers, provider, false, output);
+  enum Extra {
+    CONSOLE,
+    /** The kinds and schedules of the sample traffic. */
+    SAMPLE
   }
 
-  /**
-   * With {@code sample}, it also defines the kinds and schedules of the sample traffic.
-   *
-   * @param provider the base URL of the stub that the demo's channel calls
-   */
+  /** Starts everything. The demo's channel calls the stub whose base URL is {@code provider}. */
   static LocalEscapement start(
       Config config,
       EmbeddedStack.Config servers,
       String provider,
-      boolean sample,
+      Set<Extra> extras,
       Consumer<String> output) {
+    boolean sample = extras.contains(Extra.SAMPLE);
     requireKafkaForSample(config, sample);
     EmbeddedStack.Config needed = neededServers(config, servers);
     output.accept(
@@ -66,11 +68,15 @@ record LocalEscapement(EmbeddedStack stack, Assembly assembly, Parts parts)
     Preload.start();
     Parts parts = new Parts();
     EmbeddedStack stack = null;
+    CompletableFuture<@Nullable Console> console = CompletableFuture.completedFuture(null);
     try {
       stack = EmbeddedStack.start(needed);
       output.accept("migrating the ledger" + (needed.withBroker() ? ", creating the topics" : ""));
       Assembly assembly = migrate(config, stack);
       requireKafkaForSample(assembly.config(), sample);
+      if (extras.contains(Extra.CONSOLE)) {
+        console = CompletableFuture.supplyAsync(() -> UpCommand.openConsole(assembly.config()));
+      }
       boolean kafka = !KafkaMode.isOff(assembly.config());
       try (OperatorLedger operator = new OperatorLedger(assembly.config().ledger())) {
         if (operator.kinds().isEmpty()) {
@@ -93,9 +99,9 @@ record LocalEscapement(EmbeddedStack stack, Assembly assembly, Parts parts)
         parts.add(assembly.startViews());
       }
       parts.awaitReady(READY_TIMEOUT);
-      return new LocalEscapement(stack, assembly, parts);
+      return new LocalEscapement(stack, assembly, parts, await(console));
     } catch (RuntimeException e) {
-      closeAfter(e, parts, stack);
+      closeAfter(e, parts, console.exceptionally(_ -> null).join(), stack);
       throw e;
     }
   }
@@ -138,6 +144,18 @@ record LocalEscapement(EmbeddedStack stack, Assembly assembly, Parts parts)
     }
   }
 
+  private static @Nullable Console await(CompletableFuture<@Nullable Console> opening) {
+    try {
+      return opening.join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  String consoleAddress() {
+    return console == null ? "" : console.address();
+  }
+
   /**
    * Runs the demo's handlers and any others on the class path, each class once. If there are no
    * others, the configured queues are left to the user's own dispatchers.
@@ -177,17 +195,24 @@ record LocalEscapement(EmbeddedStack stack, Assembly assembly, Parts parts)
         .startDispatcher(all, channels);
   }
 
-  /** Stops ingest, dispatcher, relay, Kafka and PostgreSQL, in this order. */
+  /** Stops the console, ingest, dispatcher, relay, Kafka and PostgreSQL, in this order. */
   @Override
   public void close() throws IOException {
-    try (stack) {
-      parts.close();
+    try (stack;
+        parts) {
+      if (console != null) {
+        console.close();
+      }
     }
   }
 
   private static void closeAfter(
-      RuntimeException cause, Parts parts, @Nullable EmbeddedStack stack) {
-    try (stack) {
+      RuntimeException cause,
+      Parts parts,
+      @Nullable Console console,
+      @Nullable EmbeddedStack stack) {
+    try (stack;
+        console) {
       parts.close();
     } catch (IOException | RuntimeException e) {
       cause.addSuppressed(e);

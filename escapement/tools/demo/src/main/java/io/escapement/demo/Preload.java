@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.net.URISyntaxException;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
-import java.util.List;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import javax.net.ssl.SSLContext;
@@ -38,9 +37,8 @@ final class Preload {
       linkJarOf(Ledger.class);
       new ObjectMapper();
       SSLContext.getDefault();
-      for (Class<?> member : List.of(Assembly.class, Dispatcher.class)) {
-        linkJarOf(member);
-      }
+      linkJarOf(Assembly.class);
+      linkJarOf(Dispatcher.class);
       Monitoring.preload();
     } catch (IOException
         | URISyntaxException

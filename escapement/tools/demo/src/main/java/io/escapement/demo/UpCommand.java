@@ -11,6 +11,7 @@ import io.escapement.config.Config;
 import io.escapement.config.Key;
 import io.escapement.config.Key.Group;
 import io.escapement.console.Console;
+import io.escapement.demo.LocalEscapement.Extra;
 import io.escapement.demo.sample.SampleHandler;
 import io.escapement.demo.sample.SampleTraffic;
 import io.escapement.embedded.EmbeddedDatabase;
@@ -20,6 +21,7 @@ import io.escapement.kafka.KafkaMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -84,19 +86,21 @@ public final class UpCommand extends ConfiguredCommand implements OptionalComman
     if (sample) {
       Logging.hideFromConsole(SampleHandler::isExpected);
     }
+    Set<Extra> extras = sample ? Set.of(Extra.CONSOLE, Extra.SAMPLE) : Set.of(Extra.CONSOLE);
     try (StubProvider provider = StubProvider.start(StubProvider.Config.ephemeral());
         LocalEscapement local =
             stop.whileStarting(
                 () ->
                     LocalEscapement.start(
-                        config, servers, provider.url(), sample, this::printProgress));
-        Monitoring monitoring = Monitoring.open(config, local.parts());
-        Console console = openConsole(local.assembly().config())) {
+                        config, servers, provider.url(), extras, this::printProgress));
+        Monitoring monitoring = Monitoring.open(config, local.parts())) {
       logTo(servers.directory().resolve("logs"));
       if (json) {
-        print(Addresses.json(local.assembly().config(), console.address(), monitoring.address()));
+        print(
+            Addresses.json(
+                local.assembly().config(), local.consoleAddress(), monitoring.address()));
       } else {
-        printIntroduction(local, monitoring.address(), console.address());
+        printIntroduction(local, monitoring.address(), local.consoleAddress());
       }
       SampleTraffic traffic =
           sample ? DemoSetup.startSample(local.stack(), local.assembly()) : null;
