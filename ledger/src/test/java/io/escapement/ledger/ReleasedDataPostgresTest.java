@@ -229,6 +229,9 @@ class ReleasedDataPostgresTest {
     db.execute("select escapement.declare_schedule('/billing', 'billing.close')");
     assertThat(db.column("select state from escapement.schedules where declared"))
         .containsExactly("PAUSED");
+    // The occurrence would be missed if its minute ended before its claim.
+    db.execute(
+        "update escapement.ledger set clock_ahead = date_trunc('minute', now()) + '1 min' - now()");
     assertThat(db.number("select fired from escapement.fire_schedules(10)")).isPositive();
     db.execute("select escapement.decide_enqueued(null, false, 100)");
     assertThat(completeDueTasks())
