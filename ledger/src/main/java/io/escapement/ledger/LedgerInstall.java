@@ -39,7 +39,7 @@ final class LedgerInstall {
       connection.rollback();
       return 0; // another migrator was first
     }
-    // The bodies are the packaged ones, and parsing them takes a tenth of the time.
+    // Saves a tenth of the time. Upgrades check the same bodies, and so do their tests.
     Sql.execute(connection, "set local check_function_bodies = off");
     List<SqlScript> migrations = SqlScript.migrations();
     for (SqlScript step : steps(migrations)) {

@@ -50,7 +50,7 @@ record SqlScript(String name, String text) {
   /** A start needs them several times. */
   private static volatile SoftReference<List<SqlScript>> packaged = new SoftReference<>(null);
 
-  /** A line end, because a search for {@code ^} takes several times as long. */
+  /** Starts with a line break instead of {@code ^}, which is slower to search for. */
   private static final Pattern FUNCTION =
       Pattern.compile("\ncreate or replace (function|procedure) (escapement\\.\\w+)");
 

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * An external provider for the demo (the stub in its own process) and the channel that calls it.
- * {@code up} has the channel too, with a stub in the same process, which starts sooner.
+ * {@code up} uses only the static methods: to start sooner, it runs the stub in its own JVM.
  */
 record DemoProvider(StubProcess stub) implements AutoCloseable {
 

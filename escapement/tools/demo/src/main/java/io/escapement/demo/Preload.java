@@ -46,7 +46,7 @@ final class Preload {
         | NoSuchAlgorithmException
         | RuntimeException
         | LinkageError e) {
-      LOG.debug("preloading ended early; a part reports it if it needs what is missing", e);
+      LOG.debug("preloading failed; the start continues without it", e);
     }
   }
 
