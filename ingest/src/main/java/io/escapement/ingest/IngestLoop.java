@@ -68,7 +68,11 @@ final class IngestLoop implements Loop.Body {
   /** How often offsets are committed to Kafka, for tools that show the lag. */
   private static final Duration OFFSETS_INTERVAL = Duration.ofSeconds(1);
 
-  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(10);
+  /**
+   * Short, because a server's handlers begin to drain only afterwards. A member that could not
+   * leave is removed after its session timeout.
+   */
+  private static final Duration CLOSE_LIMIT = Duration.ofSeconds(3);
 
   private final Consumer<byte[], byte[]> consumer;
   private final LongSupplier nanoClock;

@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.ledger.TestClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.AutoClose;
@@ -79,6 +81,24 @@ class BackgroundFailuresKafkaTest {
                     .database()
                     .column("select state || ' ' || unnest(troubles) from escapement.processes"),
             List.of("RUNNING commands: KafkaException: not really")::equals);
+  }
+
+  /** A server stops ingest first. Compose and Kubernetes kill it 30 seconds after SIGTERM. */
+  @Test
+  void aStopLeavesHandlersTheirDefaultDrainLimitEvenIfKafkaNeverAnswers() {
+    List<Duration> waits = new CopyOnWriteArrayList<>();
+    ConsumerHooks recording =
+        new ConsumerHooks() {
+          @Override
+          public void closing(CloseOptions options) {
+            waits.add(options.timeout().orElseThrow());
+          }
+        };
+    commands.commands(fixture.kafka(), recording).close();
+    fixture.ingest(fixture.kafka(), recording).close();
+    assertThat(waits).hasSize(2);
+    assertThat(waits.stream().reduce(Duration.ofSeconds(20), Duration::plus))
+        .isLessThan(Duration.ofSeconds(30));
   }
 
   private IngestAssembly assemble(LongSupplier nanoClock) {

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.UnaryOperator;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 
@@ -19,6 +20,8 @@ interface ConsumerHooks {
 
   /** Before offsets are committed. */
   default void committing() throws InterruptedException {}
+
+  default void closing(CloseOptions options) {}
 
   /** Holds the consumer's thread after a poll that brought records, until it is released. */
   final class Frozen implements ConsumerHooks {
@@ -47,6 +50,9 @@ interface ConsumerHooks {
                   }
                   if (method.getName().equals("commitAsync")) {
                     committing();
+                  }
+                  if (method.getName().equals("close")) {
+                    closing((CloseOptions) arguments[0]);
                   }
                   try {
                     Object answer = method.invoke(consumer, arguments);
