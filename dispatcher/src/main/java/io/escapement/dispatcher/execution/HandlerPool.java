@@ -166,13 +166,18 @@ public final class HandlerPool {
     return busy() >= threads.getCorePoolSize();
   }
 
-  /** How many more tasks would start soon if they were claimed now. */
-  int capacity() {
+  /**
+   * How many more tasks would start soon after their arrival if they were claimed now. The threads
+   * go on working during the claim, which takes about {@code claimNanos}.
+   */
+  int capacity(long claimNanos) {
     int free = threads.getCorePoolSize() - threads.getActiveCount();
     // The running handlers take longer than the average, so no thread will be free soon.
     boolean stalled = free <= 0 && nanoClock.getAsLong() - lastEndNanos > QUEUE_NANOS;
-    long rounds = stalled ? 0 : QUEUE_NANOS / Math.max(1, durationNanos.get());
-    long soon = Math.min(Integer.MAX_VALUE / 2, threadLimit * rounds);
+    long duration = Math.max(1, durationNanos.get());
+    long ahead =
+        stalled || duration > QUEUE_NANOS ? 0 : QUEUE_NANOS + Math.min(claimNanos, QUEUE_NANOS);
+    long soon = Math.min(Integer.MAX_VALUE / 2, threadLimit * ahead / duration);
     int waits = waiting.size();
     // Most of a claim's cost is fixed, so wait until half of the capacity is free.
     return waits > free + soon / 2 ? 0 : (int) soon + free - waits;

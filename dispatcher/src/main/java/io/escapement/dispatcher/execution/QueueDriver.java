@@ -74,6 +74,10 @@ public final class QueueDriver {
   private final Suspects suspects;
 
   private long claims;
+
+  /** How long the latest claim took. */
+  private long claimNanos;
+
   private @Nullable Claim lostClaim;
   private boolean foundSuspects;
 
@@ -192,7 +196,8 @@ public final class QueueDriver {
 
   /** How many more tasks for handlers may be claimed. */
   private int freeHandlers() {
-    return Math.max(0, Math.max(shared.pool().capacity(), threadShare - inFlight.handlerTasks()));
+    return Math.max(
+        0, Math.max(shared.pool().capacity(claimNanos), threadShare - inFlight.handlerTasks()));
   }
 
   /** Claims and starts suspects if it is their turn; returns whether it asked the ledger. */
@@ -243,6 +248,7 @@ public final class QueueDriver {
   private NextClaim.Result claim(NextClaim next, int reserved) {
     Claim claim = send(reserved, null);
     NextClaim.Result result = shared.ledger().claims().claimNext(claim.owner(), owner, next);
+    claimNanos = nanoClock.getAsLong() - claim.sentNanos();
     start(claim, result.answers());
     return result;
   }

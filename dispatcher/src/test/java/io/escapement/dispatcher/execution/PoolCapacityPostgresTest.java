@@ -47,6 +47,23 @@ class PoolCapacityPostgresTest {
     assertThat(capacity()).isLessThanOrEqualTo(2);
   }
 
+  @Test
+  void itIncludesTheTasksThatEndDuringTheClaimUpToALimit() throws InterruptedException {
+    serve(task -> 40); // counts as 10 ms, because a group could be four times as large
+    run(128, true);
+    assertThat(capacity()).isEqualTo(5);
+    assertThat(f.pool.capacity(Duration.ofMillis(30).toNanos())).isEqualTo(8);
+    assertThat(f.pool.capacity(Duration.ofMinutes(1).toNanos())).isEqualTo(10);
+  }
+
+  @Test
+  void aSlowClaimAddsNothingForSlowHandlers() throws InterruptedException {
+    serve(task -> 240);
+    run(64, true);
+    assertThat(capacity()).isEqualTo(1);
+    assertThat(f.pool.capacity(Duration.ofMinutes(1).toNanos())).isEqualTo(1);
+  }
+
   private void serveFullGroupsAndThen(int millisPerTask) {
     serve(
         task -> {
@@ -79,6 +96,6 @@ class PoolCapacityPostgresTest {
   private int capacity() throws InterruptedException {
     assertThat(f.pool.stop(Duration.ofMinutes(1))).isTrue();
     assertThat(f.others()).isEmpty();
-    return f.pool.capacity();
+    return f.pool.capacity(0);
   }
 }
