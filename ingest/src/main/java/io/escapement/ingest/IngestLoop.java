@@ -69,8 +69,8 @@ final class IngestLoop implements Loop.Body {
   private static final Duration OFFSETS_INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * Short, because a server's handlers begin to drain only afterwards. A member that could not
-   * leave is removed after its session timeout.
+   * How long a stop waits for Kafka. It is short, because a server stops its dispatcher only after
+   * ingest. If the consumer can't leave its group in time, Kafka removes it later.
    */
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(3);
 

@@ -51,8 +51,8 @@ interface ConsumerHooks {
                   if (method.getName().equals("commitAsync")) {
                     committing();
                   }
-                  if (method.getName().equals("close")) {
-                    closing((CloseOptions) arguments[0]);
+                  if (arguments != null && arguments[0] instanceof CloseOptions options) {
+                    closing(options);
                   }
                   try {
                     Object answer = method.invoke(consumer, arguments);

@@ -167,8 +167,8 @@ public final class HandlerPool {
   }
 
   /**
-   * How many more tasks would start soon after their arrival if they were claimed now. The threads
-   * go on working during the claim, which takes about {@code claimNanos}.
+   * How many more tasks to claim now, so that none waits long for a thread. It allows for the tasks
+   * that end during the claim, which takes about {@code claimNanos}.
    */
   int capacity(long claimNanos) {
     int free = threads.getCorePoolSize() - threads.getActiveCount();
