@@ -4854,27 +4854,12 @@ function escapement.granted_tasks(p_tasks bigint[])
   body 5d567cfce3897e1219048657fd5c3236
 comment p_tasks, with null in place of each task that the session's login may not claim.
 
-function escapement.has_all_rights(p_kind text)
-  returns TABLE(yes boolean)
-  language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT ((EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (kind_grant.pattern = has_all_rights.p_kind) AND kind_grant.may_enqueue AND kind_grant.may_claim AND (kind_grant.source IS NULL)))) OR (EXISTS ( SELECT FROM escapement.application_login WHERE ((application_login.login = SESSION_USER) AND (application_login.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_all_rights.p_kind))) AND (NOT (EXISTS ( SELECT FROM escapement.kind_grant WHERE ((kind_grant.login = SESSION_USER) AND (NOT (kind_grant.may_enqueue AND kind_grant.may_claim)))))))))); END
-comment Two further ways: an operator has granted the kind by its name, or the login belongs to the kind's
-owner and has lost no right.
-
 function escapement.has_expired(p_expires_at timestamp with time zone, p_uncertain boolean, p_record_due timestamp with time zone, p_now timestamp with time zone)
   returns boolean
   language sql, immutable, parallel safe
   RETURN ((p_expires_at <= p_now) AND (NOT (p_uncertain AND (p_record_due IS NOT NULL))))
 comment Whether a waiting task has expired. A record in doubt is looked up first, so that a crash does
 not park it.
-
-function escapement.has_prefix_rights(p_kind text)
-  returns TABLE(yes boolean)
-  language sql, stable, parallel unsafe
-  BEGIN ATOMIC SELECT (pg_has_role(SESSION_USER, 'escapement_ingest'::name, 'member'::text) OR (EXISTS ( SELECT FROM escapement.kind_grant g WHERE ((g.login = SESSION_USER) AND (g.pattern = ("left"(has_prefix_rights.p_kind, strpos(has_prefix_rights.p_kind, '.'::text)) || '*'::text)) AND g.may_enqueue AND g.may_claim AND ((g.source IS NULL) OR (g.source = ( SELECT kind_declaration.source FROM escapement.kind_declaration WHERE (kind_declaration.kind = has_prefix_rights.p_kind)))))))); END
-comment The most usual way to have all rights for a kind: a grant for its first word, by an operator or for
-the kind's owner. Each table that a check names costs time, even if it is not read. So the checks
-come in stages. This one and the next have no settings of their own, so that they are inlined.
 
 function escapement.has_right(p_right text, p_kind text)
   returns boolean
@@ -5310,11 +5295,12 @@ function escapement.internal_mark_one(p_task bigint, p_attempt integer, p_claime
   language plpgsql, volatile, parallel unsafe, security definer
   set enable_seqscan=off
   set jit=off
+  set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body 27bdb914609fa1fad805a61b690670fb
+  body a15b49ca32eee94ced54bde90d868a99
 grant execute to escapement_dispatcher
-comment internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
-so this statement is as small as possible. With p_worker, the next fetch finds the mark.
+comment internal_mark() for one task. For a single row, most of the time goes into setting up the plans,
+and several small statements cost less than one with subqueries. With p_worker, the next fetch finds the mark.
 
 function escapement.internal_missing_parts()
   returns SETOF text
@@ -6416,8 +6402,9 @@ function escapement.may_use_kind(p_right text, p_kind text)
   set jit=off
   set plan_cache_mode=force_generic_plan
   set search_path=escapement, pg_temp
-  body a582798cd60ff1affd82db5a9f74ae4b
-comment has_right(), but it tries the cheaper checks first.
+  body e4f7a3ad887b7b3631a67074d7eb9cd2
+comment has_right(), but it first tries the usual ways to have all rights. Each table that a statement names
+costs time, even if it is not read. So each way has a small statement of its own.
 
 function escapement.may_use_source(p_source text)
   returns boolean

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * SQL that gives one transaction its role and its timeouts. Both end with the transaction.
@@ -29,6 +30,7 @@ public record TransactionSettings(Map<String, Long> limits, boolean pooled, Stri
   /** For connections of another pool. */
   static final TransactionSettings NONE = new TransactionSettings(Map.of(), true, COMMIT);
 
+  private static final String STATEMENT_TIMEOUT = "statement_timeout";
   private static final String CLIENT_CHECK = "client_connection_check_interval";
   private static final String INVALID_VALUE = "22023";
 
@@ -37,7 +39,7 @@ public record TransactionSettings(Map<String, Long> limits, boolean pooled, Stri
     long statementMillis = config.statementTimeout().toMillis();
     Map<String, Long> limits = new TreeMap<>();
     limits.put("lock_timeout", config.lockTimeout().toMillis());
-    limits.put("statement_timeout", statementMillis);
+    limits.put(STATEMENT_TIMEOUT, statementMillis);
     limits.put("idle_in_transaction_session_timeout", statementMillis);
     // Windows refuses it.
     limits.putAll(ifSupported(connection, CLIENT_CHECK, 1000));
@@ -49,8 +51,18 @@ public record TransactionSettings(Map<String, Long> limits, boolean pooled, Stri
   }
 
   /** A select list that sets the limits. */
-  public String timeouts() {
+  private String timeouts() {
+    return timeouts(name -> true);
+  }
+
+  /** The same for a caller that sets the statement timeout itself. */
+  public String otherTimeouts() {
+    return timeouts(name -> !name.equals(STATEMENT_TIMEOUT));
+  }
+
+  private String timeouts(Predicate<String> wanted) {
     return limits.entrySet().stream()
+        .filter(limit -> wanted.test(limit.getKey()))
         .map(limit -> set(limit.getKey(), limit.getValue()))
         .reduce((left, right) -> left + ", " + right)
         .orElse("null");

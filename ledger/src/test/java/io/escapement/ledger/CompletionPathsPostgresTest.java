@@ -141,7 +141,7 @@ class CompletionPathsPostgresTest {
           may_complete      | (t).lease_until > p_now         | true
           may_complete      | NOT (t).cancel_requested        | true
           internal_mark     | may_use_kind('claim', k)        | true
-          internal_mark_one | may_use_kind('claim', kind)     | true
+          internal_mark_one | may_use_kind('claim', v_kind)   | true
           """)
   void aGuardThatIsTakenOutIsMissed(String function, String guard, String without)
       throws SQLException {

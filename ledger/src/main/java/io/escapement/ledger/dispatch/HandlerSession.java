@@ -126,7 +126,8 @@ public final class HandlerSession implements AutoCloseable {
   }
 
   /** Runs a last query as the dispatcher, and commits. */
-  void commit(String query, List<Object> arguments, boolean reusable) throws SQLException {
+  void commit(String query, List<@Nullable Object> arguments, boolean reusable)
+      throws SQLException {
     String end =
         HandlerTransactions.CHECK + TAKE_OVER + query + ", " + reset + "; commit and chain; ";
     List<@Nullable Object> all = new ArrayList<>(arguments);

@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +28,6 @@ public final class HandlerTransactions {
 
   private static final int MAX_CAUSES = 20;
 
-  /** The kind's timeout comes last, because it replaces that of the pool. */
   private static final String SETTINGS =
       "select transaction_timestamp(), %s, set_config('statement_timeout', ?, true)";
 
@@ -43,10 +43,12 @@ public final class HandlerTransactions {
    */
   static final String CHECK = "set constraints all immediate; ";
 
+  /** The last argument follows: the ledger's id, if the connection is the application's. */
   private static final String MARK =
-      "select escapement.internal_mark(?, ?, ?::timestamptz[], ?, ?::timestamptz, nullif(?, '')::uuid)";
+      "select escapement.internal_mark(?, ?, ?::timestamptz[], ?, to_timestamp(?), ";
+
   private static final String MARK_ONE =
-      "select escapement.internal_mark_one(?, ?, nullif(?, '')::timestamptz, ?, ?::timestamptz, nullif(?, '')::uuid)";
+      "select escapement.internal_mark_one(?, ?, to_timestamp(?), ?, to_timestamp(?), ";
 
   private static final String TAKE_ROLE =
       "select set_config('escapement.role', current_setting('role'), true),"
@@ -64,7 +66,7 @@ public final class HandlerTransactions {
     this.sql = sql;
     // The work has the rights of the login.
     this.ownSettings =
-        SETTINGS.formatted("set_config('role', 'none', true), " + sql.settings().timeouts());
+        SETTINGS.formatted("set_config('role', 'none', true), " + sql.settings().otherTimeouts());
     this.beginManaged = BEGIN_MANAGED.formatted(sql.settings().clientCheck());
   }
 
@@ -128,15 +130,15 @@ public final class HandlerTransactions {
     Instant began = session.begin(transaction.timeoutMillis, claimedAt);
     boolean reusable = transaction.work(session.connection(), began).end();
     session.commit(
-        transaction.mark(),
-        transaction.arguments(""),
+        transaction.mark() + "null)",
+        transaction.arguments(),
         reusable && !transaction.abandoned.getAsBoolean());
     transaction.close();
     session.releaseUnlessChained();
   }
 
   private void runManaged(TransactionRunner runner, Transaction transaction) throws Exception {
-    String ledger = ledgerId().toString();
+    UUID ledger = ledgerId();
     String timeout = Long.toString(transaction.timeoutMillis);
     runner.run(
         connection ->
@@ -144,10 +146,12 @@ public final class HandlerTransactions {
                 connection, Sql.list(connection, Instant.class, beginManaged, timeout).getFirst()),
         connection -> {
           try (transaction) {
+            List<@Nullable Object> arguments = transaction.arguments();
+            arguments.add(ledger);
             Sql.execute(
                 connection,
-                CHECK + TAKE_ROLE + transaction.mark() + RESTORE_ROLE,
-                transaction.arguments(ledger).toArray());
+                CHECK + TAKE_ROLE + transaction.mark() + "?)" + RESTORE_ROLE,
+                arguments.toArray());
           }
           transaction.fenced = true;
         });
@@ -163,6 +167,14 @@ public final class HandlerTransactions {
       ledgerId = id;
     }
     return id;
+  }
+
+  /**
+   * Seconds since 1970, which cost less to send than text. PostgreSQL rounds them to the right
+   * microsecond until the year 2242.
+   */
+  static @Nullable Double seconds(@Nullable Instant time) {
+    return time == null ? null : time.getEpochSecond() + time.getNano() / 1e9;
   }
 
   private static boolean hasState(Throwable failure, String state) {
@@ -213,27 +225,22 @@ public final class HandlerTransactions {
       return done.size() == 1 ? MARK_ONE : MARK;
     }
 
-    /** The arguments of {@link #mark}. None is null, so that the driver knows all types. */
-    List<Object> arguments(String ledger) {
-      String start = String.valueOf(began);
+    /** The arguments of {@link #mark}. A null would cost a further round trip. */
+    List<@Nullable Object> arguments() {
+      List<@Nullable Object> all = new ArrayList<>();
       if (done.size() == 1) {
         Observation one = done.getFirst();
-        return List.of(
-            one.task(),
-            one.attempt(),
-            Objects.toString(one.lease().claimedAt(), ""),
-            Objects.requireNonNullElse(one.effect(), new byte[0]),
-            start,
-            ledger);
+        all.add(one.task());
+        all.add(one.attempt());
+        all.add(seconds(one.claimedAt()));
+        all.add(Objects.requireNonNullElse(one.effect(), new byte[0]));
+      } else {
+        all.addAll(
+            LeaseKey.arguments(done.stream().map(Observation::lease).toList()).subList(0, 3));
+        all.add(Sql.array("bytea", done.stream().map(Observation::effect).toList()));
       }
-      List<Object> keys = LeaseKey.arguments(done.stream().map(Observation::lease).toList());
-      return List.of(
-          keys.get(0),
-          keys.get(1),
-          keys.get(2),
-          Sql.array("bytea", done.stream().map(Observation::effect).toList()),
-          start,
-          ledger);
+      all.add(seconds(began));
+      return all;
     }
 
     @Override

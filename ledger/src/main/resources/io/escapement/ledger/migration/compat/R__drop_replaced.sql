@@ -15,5 +15,5 @@ drop function if exists escapement.admit_mixed, escapement.request_fault, escape
 drop function if exists escapement.claim_from_lanes, escapement.finalize_claims_of, escapement.claim_granted,
   escapement.take_permits, escapement.leased_answer, escapement.is_claimable, escapement.claim_obstacle,
   escapement.set_aside, escapement.task_outcome, escapement.delayed_value, escapement.is_held_by_schedule,
-  escapement.outbox_stores_events;
+  escapement.outbox_stores_events, escapement.has_prefix_rights, escapement.has_all_rights;
 drop type if exists escapement.limit_request, escapement.limit_verdict;

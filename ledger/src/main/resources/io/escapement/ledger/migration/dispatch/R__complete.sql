@@ -74,29 +74,32 @@ begin
 end $$;
 grant execute on function escapement.internal_mark to escapement_dispatcher;
 
--- internal_mark() for one task. For a single row, most of the time goes into setting up the plan,
--- so this statement is as small as possible. With p_worker, the next fetch finds the mark.
+-- internal_mark() for one task. For a single row, most of the time goes into setting up the plans,
+-- and several small statements cost less than one with subqueries. With p_worker, the next fetch finds the mark.
 drop function if exists escapement.internal_mark_one(bigint, int, timestamptz, bytea, timestamptz, uuid);
 create or replace function escapement.internal_mark_one(p_task bigint, p_attempt int,
   p_claimed_at timestamptz, p_effect bytea, p_began timestamptz, p_ledger uuid, p_worker boolean default false)
 returns void
 language plpgsql security definer set search_path = escapement, pg_temp
-  set enable_seqscan = off set jit = off
+  set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
+declare
+  v_kind text;
+  v_queue text;
 begin
-  insert into effect (task_id, attempt, bytes, created_at, queue, xact)
-  select id, attempt, coalesce(p_effect, ''), clock_timestamp(), case when p_worker then queue end,
-         case when p_worker then pg_current_xact_id()::text::bigint end
-  from task t
-  where id = p_task and may_complete(t, p_attempt, p_claimed_at, clock_timestamp())
-    and p_began = transaction_timestamp()
-    and (select yes or may_use_kind('claim', kind) from has_prefix_rights(kind))
-  for update skip locked;
-  if not found then
+  select kind, queue into v_kind, v_queue from task t
+  where id = p_task and may_complete(t, p_attempt, p_claimed_at, clock_timestamp()) for update skip locked;
+  if (found and p_began = transaction_timestamp() and may_use_kind('claim', v_kind)) is not true then
     perform internal_mark(array[p_task], array[p_attempt], array[p_claimed_at], array[p_effect],
       p_began, p_ledger);
     update effect set queue = (select queue from task where id = p_task), xact = pg_current_xact_id()::text::bigint
     where task_id = p_task and p_worker;
+  elsif p_worker then
+    insert into effect (task_id, attempt, bytes, created_at, queue, xact)
+    values (p_task, p_attempt, coalesce(p_effect, ''), clock_timestamp(), v_queue, pg_current_xact_id()::text::bigint);
+  else
+    insert into effect (task_id, attempt, bytes, created_at)
+    values (p_task, p_attempt, coalesce(p_effect, ''), clock_timestamp());
   end if;
 end $$;
 grant execute on function escapement.internal_mark_one to escapement_dispatcher;

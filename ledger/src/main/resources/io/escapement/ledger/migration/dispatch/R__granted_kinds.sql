@@ -62,32 +62,6 @@ begin
   return found;
 end $$;
 
--- The most usual way to have all rights for a kind: a grant for its first word, by an operator or for
--- the kind's owner. Each table that a check names costs time, even if it is not read. So the checks
--- come in stages. This one and the next have no settings of their own, so that they are inlined.
-create or replace function escapement.has_prefix_rights(p_kind text) returns table (yes boolean)
-language sql stable begin atomic
-  select pg_has_role(session_user, 'escapement_ingest', 'member')
-    or exists (
-      select from escapement.kind_grant g
-      where login = session_user and pattern = left(p_kind, strpos(p_kind, '.')) || '*' and may_enqueue and may_claim
-        and (g.source is null or g.source = (select source from escapement.kind_declaration where kind = p_kind)));
-end;
-
--- Two further ways: an operator has granted the kind by its name, or the login belongs to the kind's
--- owner and has lost no right.
-create or replace function escapement.has_all_rights(p_kind text) returns table (yes boolean)
-language sql stable begin atomic
-  select exists (
-      select from escapement.kind_grant
-      where login = session_user and pattern = p_kind and may_enqueue and may_claim and source is null)
-    or exists (
-      select from escapement.application_login
-      where login = session_user and source = (select source from escapement.kind_declaration where kind = p_kind)
-        and not exists (
-          select from escapement.kind_grant where login = session_user and not (may_enqueue and may_claim)));
-end;
-
 -- Whether the session's login has a right for a kind, by the complete rules. Only a grant by an
 -- operator covers the kinds of other applications.
 create or replace function escapement.has_right(p_right text, p_kind text) returns boolean
@@ -106,18 +80,34 @@ begin
                         and d.source <> g.source and not may_use_source(d.source)));
 end $$;
 
--- has_right(), but it tries the cheaper checks first.
+-- has_right(), but it first tries the usual ways to have all rights. Each table that a statement names
+-- costs time, even if it is not read. So each way has a small statement of its own.
 create or replace function escapement.may_use_kind(p_right text, p_kind text) returns boolean
 language plpgsql stable set search_path = escapement, pg_temp
   set enable_seqscan = off set jit = off set plan_cache_mode = force_generic_plan
 as $$
+declare
+  v_owner text;
 begin
   if pg_has_role(session_user, 'escapement_ingest', 'member') then
-    return true; -- without setting up a statement
+    return true;
   end if;
-  perform from has_prefix_rights(p_kind) where yes;
+  -- A grant for the kind's first word, by an operator or for the kind's owner.
+  select source into v_owner from kind_grant
+  where login = session_user and pattern = left(p_kind, strpos(p_kind, '.')) || '*' and may_enqueue and may_claim;
+  if v_owner is not null then
+    perform from kind_declaration where kind = p_kind and source = v_owner;
+  end if;
+  if found then
+    return true;
+  end if;
+  -- An operator's grant for the kind's name.
+  perform from kind_grant where login = session_user and pattern = p_kind and may_enqueue and may_claim and source is null;
   if not found then
-    perform from has_all_rights(p_kind) where yes;
+    -- The login belongs to the kind's owner, and has lost no right.
+    perform from application_login
+    where login = session_user and source = (select source from kind_declaration where kind = p_kind)
+      and not exists (select from kind_grant where login = session_user and not (may_enqueue and may_claim));
   end if;
   return found or has_right(p_right, p_kind);
 end $$;
