@@ -32,7 +32,10 @@ public final class HandlerPool {
 
   private static final Logger LOG = LoggerFactory.getLogger(HandlerPool.class);
 
-  /** How long a claimed task should wait for a thread at most, because its lease has started. */
+  /**
+   * How long a claimed task should wait for a thread, because its lease has started. After a slow
+   * claim, it can be twice as long.
+   */
   private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Long enough that tasks are claimed only for free threads until real durations are known. */

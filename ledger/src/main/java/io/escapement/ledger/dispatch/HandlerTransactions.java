@@ -171,7 +171,7 @@ public final class HandlerTransactions {
 
   /**
    * Seconds since 1970, which cost less to send than text. PostgreSQL rounds them to the right
-   * microsecond until the year 2242.
+   * microsecond until the year 2106.
    */
   static @Nullable Double seconds(@Nullable Instant time) {
     return time == null ? null : time.getEpochSecond() + time.getNano() / 1e9;
@@ -225,7 +225,9 @@ public final class HandlerTransactions {
       return done.size() == 1 ? MARK_ONE : MARK;
     }
 
-    /** The arguments of {@link #mark}. A null would cost a further round trip. */
+    /**
+     * The arguments of {@link #mark}. A null time, which no dispatcher passes, costs round trips.
+     */
     List<@Nullable Object> arguments() {
       List<@Nullable Object> all = new ArrayList<>();
       if (done.size() == 1) {
