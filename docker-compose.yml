@@ -34,8 +34,9 @@ x-part: &part
     migrate:
       condition: service_completed_successfully
   restart: unless-stopped
-  # A dispatcher lets its handlers end for 20 seconds (dispatcher.drain-limit).
-  stop_grace_period: 30s
+  # A dispatcher lets its handlers end for 20 seconds (dispatcher.drain-limit). A Kafka that does
+  # not answer adds about 35.
+  stop_grace_period: 60s
 
 services:
   postgres:
