@@ -127,6 +127,14 @@ class MarksPostgresTest {
   }
 
   @Test
+  void aMarkOutsideTheHandlersTransactionIsRefused() {
+    String mark = MARK.replace(":task", task).replace("now()", "now() - interval '1 microsecond'");
+
+    assertThatThrownBy(() -> sql.run(mark)).hasMessageContaining("has ended its transaction");
+    assertThat(sql.run("select count(*) from effect")).containsExactly("0");
+  }
+
+  @Test
   void anAttemptIsMarkedOnceAndOnlyAMarkIsFinalized() {
     assertThatThrownBy(() -> run("select internal_finalize_marks('{:task}')"))
         .hasMessageContaining("no rule");
