@@ -5125,6 +5125,17 @@ function escapement.internal_cron_warning(p_cron text)
 grant execute to escapement_reader
 comment Says when a cron expression fires, if it means something else in another system; otherwise null.
 
+function escapement.internal_declare(p_source text, p_name text, p_options json, p_handled boolean, OUT queues text[], OUT note text)
+  returns record
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 944f7a77888e5ec20df7da1bc501acb4
+grant execute to escapement_app
+grant execute to escapement_dispatcher
+comment Declares a kind with the libraries' options, which have the names of Python's. With p_handled, the
+caller has the kind's handler, so its options, limit and schedule replace the declared ones. Other
+callers may not know these options, so they only create a missing kind.
+
 function escapement.internal_declare_channel(p_source text, p_name text, p_contract text, p_timeout interval, p_settle interval DEFAULT NULL::interval, p_key_retention interval DEFAULT NULL::interval, OUT result text, OUT note text)
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
@@ -5182,6 +5193,18 @@ function escapement.internal_grant_topics(p_login text, p_topics text[])
 grant execute to escapement_operator
 comment Lets a login publish to some more topics of the channel "kafka", and nothing else; for "escapement
 setup". It defines the channel if that is missing. A login that may publish to all topics keeps that right.
+
+function escapement.internal_handled_requests(p_source text)
+  returns text[]
+  language plpgsql, stable, parallel unsafe, security definer
+  set enable_seqscan=off
+  set jit=off
+  set search_path=escapement, pg_temp
+  body 4471414177d744e745a4d33f421b2976
+grant execute to escapement_app
+grant execute to escapement_operator
+comment The request of a source whose handler has this transaction, as an array; see "Frozen handlers" in
+docs/reference/worker-protocol.md.
 
 function escapement.internal_has_rate(p_tasks bigint[])
   returns boolean
@@ -5476,6 +5499,15 @@ grant execute to escapement_dispatcher
 comment The work that worker_fetch() does every two seconds: it reports the worker. Returns
 stale_sessions(), or null if it ran less than two seconds ago.
 
+function escapement.internal_report_worker_schedules(p_worker text, p_queues text[], p_source text, p_kinds text[], p_recurring text[])
+  returns void
+  language plpgsql, volatile, parallel unsafe, security definer
+  set search_path=escapement, pg_temp
+  body 75a9adddc083152bbca8d3721c89e4da
+grant execute to escapement_dispatcher
+comment internal_report_schedules() for a worker. p_recurring are the kinds that have a schedule in its code,
+also those that it leaves to other workers.
+
 function escapement.internal_require_kafka_channel(p_name text)
   returns text
   language plpgsql, stable, parallel unsafe, security definer
@@ -5660,6 +5692,16 @@ function escapement.internal_wake_waiters(p_tasks bigint[])
   body 7fe158a0212895ef925565bc3b75e78f
 grant execute to escapement_dispatcher
 comment Wakes those who wait for marked tasks, after the marks' commits. Returns whether anybody waits for any task.
+
+function escapement.internal_worker_prefetch(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_free integer, p_requests bigint DEFAULT NULL::bigint)
+  returns SETOF escapement.worker_task
+  language plpgsql, volatile, parallel unsafe
+  set search_path=escapement, pg_temp
+  body 47195dff1d688c9f2f66350c46018f7f
+grant execute to escapement_dispatcher
+comment worker_fetch() for a worker that can start only p_free of the tasks at once. A crash costs the others a
+try, so none of them may be on its last. If one is, the call leases only p_free tasks, and turns the
+setting escapement.last_try on. With p_requests, it admits first, as internal_worker_tasks() does.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_requests bigint DEFAULT NULL::bigint)
   returns SETOF escapement.worker_task

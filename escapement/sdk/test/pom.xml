@@ -164,6 +164,20 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The SQL that the Python and Node libraries use in tests too. -->
+      <resource>
+        <directory>../../../ledger/src/testkit</directory>
+        <targetPath>io/escapement/test</targetPath>
+        <includes>
+          <include>time.sql</include>
+          <include>clean.sql</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

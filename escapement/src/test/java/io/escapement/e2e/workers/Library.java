@@ -1,7 +1,5 @@
 package io.escapement.e2e.workers;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.escapement.e2e.clients.Tool;
 import io.escapement.ledger.GuidePage;
 import io.escapement.ledger.ScratchDirectory;
@@ -16,80 +14,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A worker library. Without its tools a test is skipped; with {@code CI=true} it fails. */
+@SuppressWarnings("ClassInitializationDeadlock") // only the constants create the subclasses
 public abstract class Library {
-  public static final Library PYTHON =
-      new Library("python", "python3", "tests/conformance.py", ".whl") {
-        @Override
-        void requireTools() throws Exception {
-          Tool.require("python3", "python3");
-          String modules = "import build, django, flit_core, pip, psycopg, sqlalchemy";
-          assumeTrue(
-              Boolean.parseBoolean(System.getenv("CI"))
-                  || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,
-              "python3 can't " + modules + "; see CONTRIBUTING.md");
-        }
+  public static final Library PYTHON = new PythonLibrary();
+  public static final Library NODE = new NodeLibrary();
 
-        @Override
-        void installPackage(Path sources, Path project) throws Exception {
-          run(sources, "python3", "-m", "build", "--no-isolation", "--outdir", project.toString());
-          // psycopg is installed already.
-          String command = GUIDE.command("pip install").text().replace("\"psycopg[binary]\"", "");
-          runDocumented("python3 -m " + command + " " + OFFLINE, sources, project);
-        }
-
-        @Override
-        String gitUrl(Path repository) {
-          return "git+file://" + repository + "#subdirectory=" + folder;
-        }
-
-        @Override
-        void install(String what, Path project) throws Exception {
-          run(project, "sh", "-c", "python3 -m pip install '" + what + "' " + OFFLINE);
-        }
-
-        @Override
-        List<String> api(Path project) throws Exception {
-          Files.copy(sources().resolve("tests/api.py"), project.resolve("api.py"));
-          return run(project, "python3", "api.py").lines().toList();
-        }
-      };
-
-  public static final Library NODE =
-      new Library("node", "node", "test/conformance.js", ".tgz") {
-        @Override
-        void requireTools() {
-          Tool.require("npm", "npm");
-        }
-
-        @Override
-        void installPackage(Path sources, Path project) throws Exception {
-          Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
-          runDocumented(GUIDE.command("(cd ").text(), sources, project);
-          runDocumented(GUIDE.command("npm install").text(), sources, project);
-        }
-
-        @Override
-        String gitUrl(Path repository) throws Exception {
-          // npm installs only from the root of a commit.
-          String commit = run(repository, "git", "commit-tree", "-m.", "HEAD:" + folder).strip();
-          run(repository, "git", "branch", "-f", "node", commit);
-          return "git+file://" + repository + "#node";
-        }
-
-        @Override
-        void install(String what, Path project) throws Exception {
-          Files.writeString(project.resolve("package.json"), "{\"type\": \"module\"}");
-          run(project, "npm", "install", what);
-        }
-
-        @Override
-        List<String> api(Path project) throws Exception {
-          return run(sources(), "node", "test/api.js", project.toString()).lines().toList();
-        }
-      };
-
-  private static final GuidePage GUIDE = new GuidePage("guides/workers");
-  private static final String OFFLINE = "--no-index --no-deps --no-build-isolation --target .";
+  static final GuidePage GUIDE = new GuidePage("guides/workers");
   private static final Path CHECKOUT = Path.of("..").toAbsolutePath();
   private static final Path RELEASES = Path.of("releases").toAbsolutePath();
 
@@ -200,7 +130,7 @@ public abstract class Library {
     return Tool.start(new ProcessBuilder(command).directory(directory.toFile()), "", directory);
   }
 
-  private static String run(Path directory, String... command) throws Exception {
+  static String run(Path directory, String... command) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
     builder.environment().put("npm_config_prefer_offline", "true");
     builder.environment().put("npm_config_audit", "false");

@@ -15,31 +15,6 @@ import java.util.stream.Collectors;
  */
 record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
 
-  private static final List<String> WORK =
-      List.of(
-          "enqueued",
-          "reused_id",
-          "intent",
-          "intent_source",
-          "task",
-          "deferred",
-          "stored_command",
-          "attempt",
-          "effect",
-          "refusal",
-          "operator_action",
-          "release_slip",
-          // After the budget deltas, whose trigger writes here.
-          "task_end",
-          "minute_total",
-          "backlog_sample",
-          "keyed_task",
-          "key_slip",
-          // After the tasks, whose trigger writes here.
-          "timer_slip",
-          "timer_count",
-          "timer_total");
-
   private static final List<String> SETTINGS =
       List.of("ledger", "budget", "pause", "preference", "schedule", "dispatch_limit", "limit_use");
 
@@ -49,38 +24,17 @@ record LedgerCleaner(Servers servers, Runnable stopDispatchers) {
           // Locks out ingest, which must not fire schedules by a time read before the clock is
           // reset.
           + "lock table escapement.ledger in access exclusive mode;"
-          + each(WORK, "lock table escapement.# in exclusive mode;")
+          + "select escapement_test.lock_work();"
           + each(SETTINGS, "lock table escapement.# in exclusive mode;");
 
-  static final String REFILL_LIMITS =
-      """
-      select from escapement.dispatch_limit order by id for no key update;
-      update escapement.limit_use u set tokens = l.burst, waiters = '{}', full_at = null
-      from escapement.dispatch_limit l where l.id = u.limit_id;
-      """;
+  static final String REFILL_LIMITS = "select escapement_test.refill_limits()";
 
-  private static final String EMPTY =
-      each(WORK, "delete from escapement.#;")
-          + """
-          update escapement.ended set tasks = 0;
-          delete from escapement.budget where tenant <> '' and not configured;
-          update escapement.budget set used_tasks = 0, used_bytes = 0, drain_rate = 0;
-          update escapement.budget
-          set unused_tasks = reserved_tasks, unused_bytes = reserved_bytes where tenant = '';
-          update escapement.limit_use set tasks = '{}';
-          update escapement.ledger set clock_ahead = '0';
-          update escapement.schedule
-          set last_at = null, last_id = null, fired_at = null, skipped = 0, missed_at = null;
-          select escapement.move_schedule(source, name, escapement.schedule_clock())
-          from escapement.schedule;
-          """
-          + REFILL_LIMITS;
+  private static final String EMPTY = "select escapement_test.empty_ledger()";
 
   private static final String SAVE =
-      "create schema if not exists escapement_test;"
-          + each(
-              SETTINGS,
-              """
+      each(
+          SETTINGS,
+          """
               create table if not exists escapement_test.# (like escapement.#);
               delete from escapement_test.#;
               insert into escapement_test.# table escapement.#;

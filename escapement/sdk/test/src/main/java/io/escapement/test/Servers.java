@@ -181,7 +181,9 @@ final class Servers {
     UpProcess up =
         UpProcess.start(List.of("--attached=" + choice.source()), settings, System.err::println);
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(up.process(), choice.source())));
-    return new Servers(choice, up);
+    Servers servers = new Servers(choice, up);
+    servers.execute(script("time.sql") + script("clean.sql"));
+    return servers;
   }
 
   private static void requireTestcontainers() {

@@ -25,9 +25,6 @@ record TimeTravel(
 
   private static final System.Logger LOG = System.getLogger(TimeTravel.class.getName());
 
-  /** Each occurrence takes real time, and a schedule may have one every second. */
-  private static final int MAX_OCCURRENCES = 100;
-
   /** Tasks and listeners may go on giving each other work. */
   private static final int MAX_ROUNDS = 20;
 
@@ -50,21 +47,7 @@ record TimeTravel(
   private static final String ALL_TASKS =
       "select *, false as expired, true as runnable from escapement.outstanding";
 
-  /** As in reschedule(), a due time does not move into the past, where no scan would look. */
-  private static final String SHIFT_DEADLINES =
-      """
-      update escapement.enqueued set due_at = due_at - :step, expires_at = expires_at - :step;
-      with moved as (
-        update escapement.task t
-        set due_at = case when due_at > now() then greatest(due_at - :step, now()) else due_at end,
-            expires_at = expires_at - :step, first_sent_at = first_sent_at - :step,
-            record_due = record_due - :step
-        where state < 'DONE'
-        returning escapement.task_hint(t) as hint, state, due_at)
-      insert into escapement.outbox (events)
-      select string_agg(hint, chr(10)) from moved
-      where state in ('SCHEDULED', 'UNKNOWN') and due_at is not null having count(*) > 0;
-      """;
+  private static final String SHIFT_DEADLINES = "select escapement_test.shift_tasks(:step);";
 
   private static final String SHIFT_DUE_TIMES =
       """
@@ -72,17 +55,7 @@ record TimeTravel(
       from escapement.outstanding where state in ('SCHEDULED', 'UNKNOWN') and due_at is not null;
       """;
 
-  /** Followers of keys, rate limits and schedules. */
-  private static final String SHIFT_OTHERS =
-      """
-      update escapement.keyed_task
-      set due_at = due_at - :step, next_due_at = next_due_at - :step,
-          head_since = head_since - :step, waits_since = waits_since - :step;
-      select from escapement.dispatch_limit order by id for no key update;
-      update escapement.limit_use
-      set refilled_at = refilled_at - :step, taken_at = taken_at - :step, full_at = full_at - :step,
-          waiters = '{}';
-      update escapement.ledger set clock_ahead = clock_ahead + :step""";
+  private static final String SHIFT_OTHERS = "select escapement_test.shift_others(:step)";
 
   /**
    * The tasks, with when they can be claimed; a follower of a key has no such time. Occurrences
@@ -94,11 +67,7 @@ record TimeTravel(
       task as (
         select t.*, case
           when t.runnable and t.state in ('SCHEDULED', 'UNKNOWN') and t.due_at is not null
-          then greatest(t.due_at, (
-            select max(l.at + make_interval(secs => (1 - l.tokens) / l.per_second))
-            from escapement.limit_state l
-            where l.tokens < 1 and (l.scope, l.name) in
-              (('kind', t.kind), ('channel', t.channel), ('tenant', t.tenant)))) end as ready_at
+          then escapement_test.ready_at(t.due_at, t.kind, t.channel, t.tenant) end as ready_at
         from (:tasks) t
         where not exists (
           select from cutoff c, escapement.intent i, escapement.schedule s
@@ -143,27 +112,6 @@ record TimeTravel(
   /** Fires without waiting for ingest, and answers with the cutoff. */
   private static final String FIRE =
       "select escapement.schedule_clock() from escapement.fire_schedules(1000)";
-
-  /**
-   * Skips to the last occurrence of each schedule that has too many in a period. Returns their
-   * names.
-   */
-  private static final String THIN_OUT =
-      """
-      with trip as (
-        select c as start, c + ? * interval '1 ms' as finish from escapement.schedule_clock() c),
-      thinned as (
-        update escapement.schedule s
-        set (done_until, next_at, wake_at) = (
-          select last - interval '1 second', last, last
-          from escapement.find_occurrence(s.recurrence, finish, -1) last)
-        from trip
-        where next_at <= finish and fault is null and finish >= (
-          select at from escapement.preview_schedule((s.recurrence).cron, (s.recurrence).zone,
-            (s.recurrence).every, (s.recurrence).anchor, greatest(start, done_until), ? + 1) at
-          order by at desc limit 1)
-        returning name)
-      select string_agg(name, ', ') from thinned""";
 
   /**
    * Moves all deadlines and {@link TestClock}. Waits only for tasks that a running dispatcher
@@ -212,12 +160,12 @@ record TimeTravel(
   }
 
   private void thinOutSchedules(long leftMillis) {
-    String names = servers.query(THIN_OUT, leftMillis, MAX_OCCURRENCES);
+    String names =
+        servers.query("select escapement_test.thin_out(? * interval '1 ms')", leftMillis);
     if (names != null) {
       LOG.log(
           System.Logger.Level.INFO,
-          "advance runs only the last of more than {0} occurrences of: {1}",
-          MAX_OCCURRENCES,
+          "advance runs only the last of more than 100 occurrences of: {0}",
           names);
     }
   }
