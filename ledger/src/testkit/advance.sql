@@ -42,7 +42,7 @@ begin
   update task t set due_at = now() - d.later * interval '1 microsecond'
   from (select id, row_number() over (order by due_at desc, id desc) as later, max(due_at) over () as last
         from task where state = 'SCHEDULED' and due_at between now() - interval '1 second' and p_clock) d
-  where t.id = d.id and d.last > now();
+  where t.id = d.id and d.last >= now();
   update task set expires_at = now() where state = 'SCHEDULED' and expires_at > now() and expires_at <= p_clock;
   -- Without cursors, a fetch examines all tasks.
   delete from worker_cursor;

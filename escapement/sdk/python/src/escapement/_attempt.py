@@ -1,153 +1,211 @@
 """Runs one handler in the transaction that completes its task."""
 
+import asyncio
+import inspect
 import logging
 import sys
 import time
 import traceback
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Sequence
+from contextlib import AsyncExitStack, suppress
 from itertools import chain
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 import psycopg
 
-from escapement._ledger import Session
+from escapement._failure import RELEASE, Failure, decision, describe
+from escapement._ledger import Session, disconnect, lend, literal
 from escapement._sql import (
     ReadOnlyServerError,
     first_row,
+    of_sqlalchemy,
     on_commit,
     require_writable,
     sqlstate,
-    to_json,
 )
+from escapement._styles import Event, enter
 from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task, refuse_end
-from escapement._tasks import Handler
+from escapement._tasks import AnyKind, Interceptor, Manager
 
 log = logging.getLogger("escapement")
 
-Transaction = Callable[[], AbstractContextManager[Any]]
+Transaction = Callable[[], Manager]
 
-
-class Failure(NamedTuple):
-    """The arguments of worker_fail()."""
-
-    error: str | None = None
-    snooze: float | None = None
-    retry: bool = True
-
-
-RELEASE = Failure(snooze=0)
-# Reported after a success too, until the ledger has once answered that the task is done.
-UNCOMMITTED = Failure(
-    "the worker's `transaction` has not committed;"
-    " use sessionmaker(engine).begin, or Django's atomic() with AUTOCOMMIT"
+COLUMNS: Final = (
+    "token, kind, source, event_id, tenant, subject, data, attempt, tries_left, due_at,"
+    " idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
 )
-
 BEGIN: Final = (
-    "select current_setting('transaction_read_only'),"
+    "select current_setting('transaction_read_only'), current_setting('role'),"
     " set_config(%s, %s, true), set_config(%s, %s, true)"
 )
 # If the handler has ended its transaction, the name is no token any more.
 FINISH: Final = "select escapement.worker_finish(current_setting('application_name'), %s)"
 NO_TOKEN, TOO_LARGE, GAVE_WAY = "22023", "54000", "ES004"
+POSTPONE_SECONDS = 1
 
 
 class Attempt:
     """A leased task. Times are those of time.monotonic()."""
 
-    def __init__(self, row: dict[str, Any], fetched_at: float) -> None:
+    def __init__(
+        self, row: dict[str, Any], kind: AnyKind, fetched_at: float, stopping: Event
+    ) -> None:
+        """The row has COLUMNS."""
+        self.kind = kind
         self.token: str = row.pop("token")
         self.timeout: float = row.pop("timeout_seconds")
         self.fetched_at = self.lease_until = fetched_at
         self.arrived_at = time.monotonic()
         self.renewed(fetched_at, row.pop("lease_seconds"))
-        self.task = Task(raw=row.pop("data") or b"", **row)
+        raw = bytes(row.pop("data") or b"")
+        self.task: Task[Any] = Task(raw=raw, stopping=stopping, _read=kind._data.read, **row)
         self.running = False
-        self.thread = 0
-        self.replaced = False  # whether another thread has taken the place of its thread
+        self.runner: int | asyncio.Task[Any] = 0  # its thread or its task
+        self.replaced = False  # whether it no longer counts towards the concurrency
         self.failure: Failure | None = None
+        self.error: BaseException | None = None
         self.report_at = 0.0
-        self._stage = "begin"
+        self._stage = "intercept"
 
     def renewed(self, asked_at: float, lease: float) -> None:
         # The estimate is early by the call's duration, and the ledger never shortens a live lease.
         self.lease_until = max(self.lease_until, asked_at + lease)
         self.renew_at = asked_at + max(lease / 3, 0.02)
 
-    def run(
-        self, handler: Handler, session: Session, transaction: Transaction | None
+    def stop(self) -> None:
+        """Tells the handler that it can no longer complete. Any thread may call this."""
+        if not self.task.stopped.is_set():
+            self.task.stopped.set()
+            if isinstance(self.runner, asyncio.Task):
+                with suppress(RuntimeError):  # the loop is closed
+                    self.runner.get_loop().call_soon_threadsafe(self.runner.cancel)
+
+    async def run(
+        self, interceptors: Sequence[Interceptor], begin: Session | Transaction
     ) -> Failure | None:
-        """Returns None if the task is done."""
+        """Returns None if the task is done. It suspends only for an asynchronous handler."""
         if self.task.stopped.is_set() or time.monotonic() >= self.lease_until:
             return RELEASE
+        try:
+            async with AsyncExitStack() as stack:
+                for interceptor in interceptors:
+                    await enter(stack, interceptor(self.task), self.kind._is_async)
+                try:
+                    self._stage = "begin"
+                    await (self._in_own(begin) if isinstance(begin, Session) else self._in(begin))
+                except BaseException as error:
+                    self.error = error  # an interceptor may swallow it
+                    raise
+            if self._stage == "intercept":
+                raise InterruptedError("an interceptor has failed, and another has hidden that")
+        except BaseException as error:  # SystemExit would only end this thread
+            self.error = error
+            if isinstance(error, KeyboardInterrupt) and isinstance(self.runner, asyncio.Task):
+                raise  # Ctrl-C was meant for the event loop
+        return None if self.error is None else self._failure(self.error)
+
+    def _settings(self) -> dict[str, str]:
         # With this name, another worker ends the session if the attempt ends without it.
-        settings = {
+        return {
             "application_name": self.token,
             "idle_in_transaction_session_timeout": f"{self.timeout:f}s",
         }
-        try:
-            if transaction:
-                with transaction() as connection:
-                    row = first_row(connection, BEGIN, *chain(*settings.items()))
-                    require_writable(connection, row[0])
-                    with on_commit(connection, refuse_end):
-                        result = self._call(handler, connection)
-                    first_row(connection, FINISH, result)
-                    self._stage = "commit"
-                if self._stage != "commit":  # a block can swallow errors, such as psycopg.Rollback
-                    raise InterruptedError("the handler has rolled its transaction back")
-            else:
-                first = ";".join(f"set local {name} = '{to}'" for name, to in settings.items())
-                with session.transaction(first) as connection:
-                    result = self._call(handler, connection)
-                    session.send(FINISH % session.literal(result) + "; commit")
-            return None
-        except Snooze as snooze:
-            return Failure(snooze=snooze.seconds)
-        except BaseException as error:  # noqa: BLE001 - SystemExit would only end this thread
-            return self._failure(error)
 
-    def _call(self, handler: Handler, connection: Any) -> str | None:
-        self._stage = "handler"
+    async def _in_own(self, session: Session) -> None:
+        """With one message before the handler, and one after it."""
+        connection = await session.connection()
         try:
-            result = handler(self.task, connection)
+            settings = (f"set local {name} = '{to}'" for name, to in self._settings().items())
+            await session.send("begin isolation level read committed;" + ";".join(settings))
+            result = await self._call(connection)
+            await session.send(f"set local role to default; {FINISH % literal(result)}; commit")
+            self._stage = "commit"
+        except BaseException as error:
+            await session.roll_back(error)
+            raise
+
+    async def _in(self, transaction: Transaction) -> None:
+        async with AsyncExitStack() as stack:
+            connection = await enter(stack, transaction(), self.kind._is_async)
+            settings = chain(*self._settings().items())
+            read_only, role, *_ = await first_row(connection, BEGIN, *settings)
+            await require_writable(connection, read_only)
+            with on_commit(await of_sqlalchemy(connection), refuse_end):
+                result = await self._call(connection)
+            # A role that the handler has set may have no right to use the ledger.
+            await first_row(connection, "select set_config('role', %s, true)", role)
+            await first_row(connection, FINISH, result)
+            self._stage = "commit"
+        if self._stage != "commit":  # a block can swallow errors, such as psycopg.Rollback
+            raise InterruptedError("the handler has rolled its transaction back")
+
+    async def _call(self, connection: Any) -> str | None:
+        assert self.kind._handler
+        self._stage = "handler"
+        lend(connection, self)
+        try:
+            result: Any = self.kind._handler(self.task, connection)
+            if self.kind._is_async:
+                result = await result
         finally:
+            lend(connection, None)
             # An unfinished stream keeps the lock, and even a rollback would wait for it.
-            if streams := isinstance(connection, psycopg.Connection) and connection.lock.locked():
-                connection.close()
-        if streams:
-            raise RuntimeError("a query still runs; read its stream() to the end, or close it")
+            is_own = isinstance(connection, psycopg.Connection | psycopg.AsyncConnection)
+            if busy := is_own and connection.lock.locked():
+                await disconnect(connection)
+        if busy:
+            raise RuntimeError("a query still runs; read its stream() to the end, or await it")
         if self.task.stopped.is_set():  # it may have returned early
             raise InterruptedError("the attempt was stopped")
+        if inspect.iscoroutine(result):
+            result.close()
+            raise PermanentError("the handler has returned a coroutine; add `async` or `await`")
         self._stage = "finish"
         try:
-            return None if result is None else to_json(result)
+            if result is None and not self.kind._has_result:
+                return None
+            return self.kind._result.write(result)
         except (TypeError, ValueError, RecursionError) as error:
-            raise PermanentError(f"the result can't be written as JSON: {error}") from None
+            raise PermanentError(str(error)) from None
 
     def _failure(self, error: BaseException) -> Failure:
+        decided = decision(error)
+        if isinstance(decided, Snooze):
+            return Failure(snooze=decided.seconds)
+        stopped = self.task.stopped.is_set()
+        cancelled = isinstance(self.runner, asyncio.Task) and self.runner.cancelling()
+        if cancelled and isinstance(error, asyncio.CancelledError) and not stopped:
+            # Not the handler's fault: a program that ends cancels all of its asyncio tasks.
+            log.info("%s was cancelled by the application, and runs again", self)
+            return Failure(snooze=POSTPONE_SECONDS)
         code = sqlstate(error) if self._stage == "finish" else None
-        text = KEEP_TRANSACTION if code == NO_TOKEN else _describe(error)
+        text = KEEP_TRANSACTION if code == NO_TOKEN else describe(error)
         summary = text.partition("\n")[0]
-        if self._stage == "begin" or code == GAVE_WAY or isinstance(error, ReadOnlyServerError):
+        postpones = self._stage == "begin" or isinstance(error, ReadOnlyServerError)
+        if (postpones or code == GAVE_WAY) and not decided:
             log.warning("%s is postponed: %s", self, summary)
-            return Failure(summary, snooze=1)
-        if self.task.stopped.is_set():
+            return Failure(summary, snooze=POSTPONE_SECONDS)
+        if stopped:
             log.info("%s was stopped, and its writes are rolled back", self)
-        else:
+        elif self._stage != "commit":  # otherwise only the ledger knows; see reported()
             log.warning("%s failed: %s", self, summary, exc_info=None if code else error)
-        permanent = isinstance(error, PermanentError) or code in (NO_TOKEN, TOO_LARGE)
-        return Failure(text, retry=not permanent)
+        return Failure(text, retry=not decided and code not in (NO_TOKEN, TOO_LARGE))
+
+    def reported(self, state: str) -> None:
+        """After worker_fail(), which says whether a commit has succeeded."""
+        if self._stage == "commit" and self.error is not None and not self.task.stopped.is_set():
+            what = "is done, but an error followed its commit" if state == "DONE" else "failed"
+            summary = describe(self.error).partition("\n")[0]
+            log.warning("%s %s: %s", self, what, summary, exc_info=self.error)
 
     def note_timeout(self) -> None:
         """Says where the handler is, if its lease has ended with the kind's timeout."""
-        frame = sys._current_frames().get(self.thread)
         # The worker's own estimate of a lease ends a little early.
-        if frame and time.monotonic() >= self.fetched_at + self.timeout - 1:
-            stack = "".join(traceback.format_stack(frame, limit=10))[-4000:]
+        if time.monotonic() >= self.fetched_at + self.timeout - 1:
             self.failure = Failure(
                 f"the handler has exceeded its timeout of {self.timeout:g} s;"
-                f" raise the kind's option timeout\n{stack}"
+                f" raise the kind's option timeout\n{_stack(self.runner)[-4000:]}"
             )
             log.warning("%s failed: %s", self, self.failure.error)
 
@@ -155,8 +213,13 @@ class Attempt:
         return f"attempt {self.task.attempt} of {self.task.source} {self.task.event_id}"
 
 
-def _describe(error: BaseException) -> str:
-    """The message comes first, because lists show only the first line."""
-    text = "".join(traceback.format_exception_only(error))[:2000].rstrip() + "\n"
-    text += "".join(traceback.format_tb(error.__traceback__, limit=-10))[-4000:]
-    return text.replace("\0", "\ufffd").encode(errors="replace").decode()
+def _stack(runner: "int | asyncio.Task[Any]") -> str:
+    if isinstance(runner, int):
+        frame = sys._current_frames().get(runner)
+        return "".join(traceback.format_stack(frame, limit=10)) if frame else ""
+    frames = []
+    awaiting: Any = runner.get_coro()
+    while frame := getattr(awaiting, "cr_frame", None):
+        frames.append((frame, frame.f_lineno))
+        awaiting = awaiting.cr_await
+    return "".join(traceback.StackSummary.extract(iter(frames[-10:])).format())

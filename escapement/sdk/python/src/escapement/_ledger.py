@@ -1,7 +1,9 @@
 """A worker's own connections."""
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+import asyncio
+import socket
+from contextlib import suppress
+from contextvars import ContextVar
 from typing import Any, LiteralString
 
 import psycopg
@@ -9,6 +11,7 @@ from psycopg.conninfo import conninfo_to_dict, make_conninfo
 from psycopg.rows import dict_row
 
 from escapement._sql import READ_ONLY, first_row, require_writable, sqlstate
+from escapement._styles import awaited, complete
 from escapement._task import refuse_end
 
 # So that a lost host is noticed. The caller's connection string takes precedence.
@@ -19,6 +22,9 @@ DEFAULTS: dict[str, str | int | None] = {
     "fallback_application_name": "escapement-worker",
 }
 
+# The asyncio tasks that a handler starts inherit this, and may outlive the handler.
+_borrower: ContextVar[object] = ContextVar("escapement_borrower", default=None)
+
 
 class _Connection(psycopg.Connection[Any]):
     def commit(self) -> None:
@@ -28,60 +34,101 @@ class _Connection(psycopg.Connection[Any]):
         refuse_end(self)
 
 
-class Session:
-    """A connection for one thread at a time, which is opened again after it has failed."""
+class _AsyncConnection(psycopg.AsyncConnection[Any]):
+    _lent_to: object = None
 
-    def __init__(self, conninfo: str) -> None:
+    async def commit(self) -> None:
+        refuse_end(self)
+
+    async def rollback(self) -> None:
+        refuse_end(self)
+
+    async def wait(self, *args: Any, **kwargs: Any) -> Any:
+        """Each query gets here. A late one would run in another task's transaction, or in none."""
+        if _borrower.get() not in (None, self._lent_to):
+            raise psycopg.InterfaceError("the attempt has ended; await each of its queries")
+        return await super().wait(*args, **kwargs)
+
+
+def lend(connection: object, borrower: object) -> None:
+    """Lets only the current context use a worker's connection. None takes it back."""
+    if isinstance(connection, _AsyncConnection):
+        connection._lent_to = borrower
+        _borrower.set(borrower)
+
+
+async def disconnect(connection: Any) -> None:
+    """Ends the session, and lets a query that waits for it fail."""
+    if isinstance(connection, psycopg.Connection):
+        connection.close()
+        return
+    # Closing would leave the socket registered in the event loop, whose number the next one gets.
+    with (
+        suppress(OSError, psycopg.Error),
+        socket.socket(fileno=socket.dup(connection.fileno())) as s,
+    ):
+        s.shutdown(socket.SHUT_RDWR)
+    with suppress(TimeoutError):
+        async with asyncio.timeout(0.1), connection.lock:
+            pass
+    connection.pgconn.finish()
+
+
+class Session:
+    """A connection for one user at a time, which is opened again after it has failed."""
+
+    def __init__(self, conninfo: str, is_async: bool = False) -> None:
         given = {**DEFAULTS, **conninfo_to_dict(conninfo), "client_encoding": "UTF8"}
         self._conninfo = make_conninfo("", **given)
-        self._connection: psycopg.Connection[Any] | None = None
+        self._type: Any = _AsyncConnection if is_async else _Connection
+        self._connection: Any = None
 
-    def connection(self) -> psycopg.Connection[Any]:
+    async def connection(self) -> Any:
         if self._connection is None or self._connection.closed:
-            opened = _Connection.connect(self._conninfo, autocommit=True)
-            if first_row(opened, "select pg_backend_pid()")[0] != opened.info.backend_pid:
-                opened.prepare_threshold = None  # a pooler may change the session
+            opened = await awaited(self._type.connect(self._conninfo, autocommit=True))
             self._connection = opened
+            try:
+                if (await first_row(opened, "select pg_backend_pid()"))[
+                    0
+                ] != opened.info.backend_pid:
+                    opened.prepare_threshold = None  # a pooler may change the session
+            except BaseException:
+                self.close()
+                raise
         return self._connection
 
-    @contextmanager
-    def transaction(self, first: str = "") -> Iterator[psycopg.Connection[Any]]:
-        """Begins with some statements, in the same message. The block commits with send()."""
-        connection = self.connection()
-        try:
-            self.send("begin isolation level read committed;" + first)
-            yield connection
-        except BaseException as error:
-            try:
-                if sqlstate(error) == READ_ONLY:
-                    # Asks whether the whole session is read-only. One message keeps a pooler on it.
-                    mode = self.send("rollback; show transaction_read_only").get_value(0, 0)
-                    require_writable(connection, (mode or b"").decode())
-                elif not connection.closed:
-                    psycopg.Connection.rollback(connection)
-            except psycopg.Error:
-                connection.close()
-            raise
-
-    def send(self, statements: str) -> psycopg.pq.abc.PGresult:
-        """Cheaper than a cursor. A lost connection is an error, and is not opened again."""
-        assert self._connection
-        result = self._connection.pgconn.exec_(statements.encode())
+    async def send(self, statements: str) -> psycopg.pq.abc.PGresult:
+        """Returns the last result. A lost connection is an error, and is not opened again."""
+        result: psycopg.pq.abc.PGresult
+        if self._type is _AsyncConnection:
+            cursor = await self._connection.execute(statements, prepare=False)
+            while cursor.nextset():
+                pass
+            result = cursor.pgresult
+        else:
+            result = self._connection.pgconn.exec_(statements.encode())  # cheaper than a cursor
         if result.status == psycopg.pq.ExecStatus.FATAL_ERROR:
             raise psycopg.errors.error_from_result(result)
         return result
 
-    def literal(self, text: str | None) -> str:
-        """In ASCII, because a handler may have changed the session's encoding."""
-        return (
-            "null"
-            if text is None
-            else f"convert_from(decode('{text.encode().hex()}', 'hex'), 'UTF8')"
-        )
+    async def roll_back(self, error: BaseException) -> None:
+        """Raises ReadOnlyServerError if that is the cause of the error."""
+        connection = self._connection
+        try:
+            if sqlstate(error) == READ_ONLY:
+                # Asks whether the whole session is read-only. One message keeps a pooler on it.
+                mode = (await self.send("rollback; show transaction_read_only")).get_value(0, 0)
+                await require_writable(connection, (mode or b"").decode())
+            elif not connection.closed:
+                await awaited(self._type.__base__.rollback(connection))
+        except BaseException as failure:
+            self.close()
+            if not isinstance(failure, psycopg.Error):
+                raise
 
     def call(self, sql: LiteralString, *arguments: object) -> list[dict[str, Any]]:
         """A whole transaction in one message, so that a frozen process holds no locks."""
-        cursor = psycopg.ClientCursor(self.connection(), row_factory=dict_row)
+        cursor = psycopg.ClientCursor(complete(self.connection()), row_factory=dict_row)
         try:
             cursor.execute("set transaction isolation level read committed;" + sql, arguments)
         except psycopg.errors.ReadOnlySqlTransaction:
@@ -93,4 +140,11 @@ class Session:
 
     def close(self) -> None:
         if self._connection:
-            self._connection.close()
+            self._connection.pgconn.finish()  # unlike close(), the same in both styles
+
+
+def literal(text: str | None) -> str:
+    """In ASCII, because a handler may have changed the session's encoding."""
+    return (
+        "null" if text is None else f"convert_from(decode('{text.encode().hex()}', 'hex'), 'UTF8')"
+    )

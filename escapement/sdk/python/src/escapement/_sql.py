@@ -1,7 +1,8 @@
-"""Statements on the connections of psycopg, Django and SQLAlchemy."""
+"""Statements on the connections of psycopg, asyncpg, Django and SQLAlchemy."""
 
-import json
-from collections.abc import Callable, Iterator, Mapping
+import itertools
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import timedelta
 from typing import Any, LiteralString
@@ -9,34 +10,75 @@ from typing import Any, LiteralString
 import psycopg
 from psycopg.rows import tuple_row
 
+from escapement._styles import awaited, is_async
+
 READ_ONLY = "25006"
 
 Duration = timedelta | float
 """A number means seconds."""
 
 
-def first_row(connection: Any, sql: LiteralString, *arguments: object) -> Any:
-    """Runs a query in the connection's transaction. Returns None if it has no row."""
+async def rows(connection: Any, sql: LiteralString, *arguments: str | None) -> list[Any]:
+    """Runs a query in the connection's transaction.
+
+    The arguments are text, because drivers differ in how they send other types. So a placeholder
+    of another type needs two casts, as in %s::text::interval.
+    """
+    # The connection's own factories may use other placeholders and rows.
     if isinstance(connection, psycopg.Connection):
-        # The connection's own factories may use other placeholders and rows.
-        return psycopg.Cursor(connection, row_factory=tuple_row).execute(sql, arguments).fetchone()
-    if alchemy := _of_sqlalchemy(connection):
-        return alchemy.exec_driver_sql(sql, arguments).first()
-    if isinstance(connection, psycopg.AsyncConnection) or not hasattr(connection, "cursor"):
+        cursor = psycopg.Cursor(connection, row_factory=tuple_row).execute(sql, arguments)
+        return cursor.fetchall() if cursor.description else []
+    if isinstance(connection, psycopg.AsyncConnection):
+        other = await psycopg.AsyncCursor(connection, row_factory=tuple_row).execute(sql, arguments)
+        return await other.fetchall() if other.description else []
+    if alchemy := await of_sqlalchemy(connection):
+        text = _numbered(sql) if alchemy.dialect.paramstyle == "numeric_dollar" else sql
+        result = await awaited(alchemy.exec_driver_sql(text, arguments))
+        return list(result.all()) if result.returns_rows else []
+    if hasattr(connection, "fetchrow"):  # asyncpg
+        return list(await connection.fetch(_numbered(sql), *arguments))
+    if is_async(connection) or not hasattr(connection, "cursor"):
         raise TypeError(
-            "expected a synchronous connection of psycopg, Django or SQLAlchemy, not "
+            "expected a connection of psycopg, asyncpg, Django or SQLAlchemy, or a session, not "
             + type(connection).__name__
         )
     with connection.cursor() as cursor:
         cursor.execute(sql, arguments)
-        row = cursor.fetchone()
-    return tuple(row.values()) if isinstance(row, Mapping) else row
+        found = cursor.fetchall() if cursor.description else []
+    return [tuple(row.values()) if isinstance(row, Mapping) else row for row in found]
+
+
+async def first_row(connection: Any, sql: LiteralString, *arguments: str | None) -> Any:
+    """Returns None if the query has no row."""
+    return next(iter(await rows(connection, sql, *arguments)), None)
+
+
+def _numbered(sql: str) -> str:
+    numbers = itertools.count(1)
+    return re.sub("%s", lambda _: f"${next(numbers)}", sql)
+
+
+async def of_sqlalchemy(connection: Any) -> Any:
+    """The Connection, if this is one of SQLAlchemy or a session; otherwise None."""
+    if hasattr(connection, "get_bind"):
+        await awaited(connection.flush())
+        connection = await awaited(connection.connection())
+    return connection if hasattr(connection, "exec_driver_sql") else None
+
+
+async def of_driver(connection: Any) -> Any:
+    """The driver's connection that is behind this one."""
+    if alchemy := await of_sqlalchemy(connection):
+        return getattr(alchemy, "sync_connection", alchemy).connection.driver_connection
+    if hasattr(connection, "ensure_connection"):  # Django
+        connection.ensure_connection()
+        return connection.connection
+    return connection
 
 
 @contextmanager
-def on_commit(connection: Any, refuse: Callable[[object], None]) -> Iterator[None]:
+def on_commit(alchemy: Any, refuse: Callable[[object], None]) -> Iterator[None]:
     """Unlike psycopg and Django, SQLAlchemy allows a commit within a transaction's block."""
-    alchemy = _of_sqlalchemy(connection)
     if alchemy is None:
         yield
         return
@@ -47,44 +89,28 @@ def on_commit(connection: Any, refuse: Callable[[object], None]) -> Iterator[Non
         committing.connection.rollback()
         refuse(committing)
 
-    event.listen(alchemy, "commit", instead)
+    target = getattr(alchemy, "sync_connection", alchemy)
+    event.listen(target, "commit", instead)
     try:
         yield
     finally:
-        event.remove(alchemy, "commit", instead)
+        event.remove(target, "commit", instead)
 
 
 class ReadOnlyServerError(Exception):
     """As after a failover, on a server that is not the primary."""
 
 
-def require_writable(connection: Any, transaction_read_only: str) -> None:
+async def require_writable(connection: Any, transaction_read_only: str) -> None:
     """Discards a read-only connection, so that the next one can reach the primary."""
     if transaction_read_only == "on":
-        if alchemy := _of_sqlalchemy(connection):
-            alchemy.invalidate()
+        if alchemy := await of_sqlalchemy(connection):
+            await awaited(alchemy.invalidate())
         else:
-            connection.connection.close()  # Django's close() may only return it to a pool
-            connection.close()
+            # Django's close() may only return it to a pool.
+            await awaited((await of_driver(connection)).close())
+            await awaited(connection.close())
         raise ReadOnlyServerError("the server is read-only")
-
-
-def of_psycopg(connection: Any) -> psycopg.Connection[Any] | None:
-    """The connection of psycopg that is behind this one, if there is one."""
-    if alchemy := _of_sqlalchemy(connection):
-        connection = alchemy.connection.dbapi_connection
-    elif hasattr(connection, "ensure_connection"):  # Django
-        connection.ensure_connection()
-        connection = connection.connection
-    return connection if isinstance(connection, psycopg.Connection) else None
-
-
-def _of_sqlalchemy(connection: Any) -> Any:
-    """The Connection, if this is one of SQLAlchemy or a Session; otherwise None."""
-    if hasattr(connection, "get_bind"):
-        connection.flush()
-        connection = connection.connection()
-    return connection if hasattr(connection, "exec_driver_sql") else None
 
 
 def sqlstate(error: BaseException) -> str | None:
@@ -101,7 +127,9 @@ def interval(duration: Duration | None) -> str | None:
     return None if duration is None else f"{seconds(duration):f} seconds"
 
 
-def to_json(value: object) -> str:
-    text = json.dumps(value, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
-    # Writes unpaired surrogates as JSON escapes; UTF-8 has no form for them.
-    return text.encode(errors="backslashreplace").decode()
+def array(values: Iterable[str | None]) -> str:
+    quoted = (
+        "null" if one is None else '"' + one.replace("\\", "\\\\").replace('"', '\\"') + '"'
+        for one in values
+    )
+    return "{" + ",".join(quoted) + "}"

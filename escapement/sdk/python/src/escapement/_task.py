@@ -1,15 +1,27 @@
 """What a handler gets, and what it may raise."""
 
 import json
-import threading
+import re
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
-from typing import Any
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from escapement._sql import Duration, seconds
+from escapement._styles import Event
+
+if TYPE_CHECKING:
+    import typing_extensions  # for the defaults, which Python has from 3.13 on
+
+    Data = typing_extensions.TypeVar("Data", default=Any)
+    Result = typing_extensions.TypeVar("Result", default=Any)
+else:
+    Data, Result = TypeVar("Data"), TypeVar("Result")
 
 KEEP_TRANSACTION = "a handler must not end its transaction; remove its commit or rollback"
+OCCURRENCE = re.compile(r"/(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)(/retry-\d+)?$")
 
 
 class PermanentError(Exception):
@@ -32,7 +44,7 @@ class Snooze(Exception):
 
 
 @dataclass(frozen=True)
-class Task:
+class Task(Generic[Data]):
     """One attempt of a task."""
 
     kind: str
@@ -48,13 +60,26 @@ class Task:
     """The same in all attempts. Pass it to other systems that the handler calls."""
     traceparent: str | None
     baggage: str | None
-    stopped: threading.Event = field(default_factory=threading.Event, repr=False)
+    stopped: Event = field(default_factory=Event, repr=False)
     """Set when the attempt can no longer complete, so that a long handler can return early."""
+    stopping: Event = field(default_factory=Event, repr=False, compare=False)
+    """Set when the worker begins to stop. The handler still has the grace period."""
+    _read: Callable[[bytes], Any] = field(default=json.loads, repr=False, compare=False)
 
     @cached_property
-    def data(self) -> Any:
-        """The payload, read as JSON."""
+    def data(self) -> Data:
+        """The payload, read as JSON or with the kind's type."""
         try:
-            return json.loads(self.raw)
-        except (ValueError, RecursionError) as error:
-            raise PermanentError(f"the payload is not JSON: {error}") from None
+            return cast(Data, self._read(self.raw))
+        except (ValueError, TypeError, LookupError, RecursionError) as error:
+            what = "JSON" if self._read is json.loads else "of the kind's type"
+            reason = " ".join(str(error).split())
+            raise PermanentError(f"the payload is not {what}: {reason}") from None
+
+    @property
+    def occurrence_time(self) -> datetime | None:
+        """The time for which a schedule has made this task. It is the same in all attempts."""
+        if found := OCCURRENCE.search(self.event_id):
+            with suppress(ValueError):
+                return datetime.fromisoformat(found[1])
+        return None

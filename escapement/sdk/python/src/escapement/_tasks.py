@@ -1,55 +1,28 @@
-"""An application's kinds, and the calls that join its transactions."""
+"""An application: its kinds, its interceptors, and the calls that concern several kinds."""
 
+import functools
 import inspect
 import json
 import re
-import time
-import uuid
-from collections.abc import Callable
-from contextlib import closing
-from dataclasses import dataclass
-from datetime import datetime
-from typing import Any, Literal, LiteralString, TypeVar, cast
+from collections.abc import Callable, Iterable
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from types import UnionType
+from typing import Any, Literal, TypeVar, get_args
 
-from escapement._sql import Duration, first_row, interval, seconds, sqlstate, to_json
-from escapement._task import Task
-from escapement._waiter import Waiter
+from escapement._answers import ListedTask, Page, Scheduled, State
+from escapement._codec import Codec
+from escapement._kind import Kind
+from escapement._scheduling import Id, Request, name_of, schedule_all
+from escapement._sql import Duration, array, interval, rows
+from escapement._styles import call
+from escapement._task import Data, Result, Task
 
-Id = str | int | uuid.UUID
-State = Literal["SCHEDULED", "RUNNING", "DONE", "CANCELLED", "FAILED", "QUARANTINED", "UNKNOWN"]
-Cancellation = Literal["CANCELLED", "TOO_LATE", "ALREADY_FAILED", "REQUESTED", "NOT_FOUND"]
-Handler = Callable[[Task, Any], object]
-H = TypeVar("H", bound=Handler)
+Manager = AbstractContextManager[Any] | AbstractAsyncContextManager[Any]
+Interceptor = Callable[[Task[Any]], Manager]
+AnyInterceptor = TypeVar("AnyInterceptor", bound=Interceptor)
+AnyKind = Kind[Any, Any]
 
-
-@dataclass(frozen=True)
-class Scheduled:
-    id: str
-    is_new: bool
-    """False if the id was known. Then nothing was started, even if that task has ended."""
-    state: State
-
-
-@dataclass(frozen=True)
-class Status:
-    state: State
-    result: Any
-    """What the handler has returned; None unless the task is done."""
-    failure: str | None
-    """The error of the last attempt that failed."""
-
-
-class TaskConflictError(Exception):
-    """The id is known with other data, or another tenant or key. The transaction continues."""
-
-
-class TaskFailedError(Exception):
-    """The awaited task was cancelled, has failed, or is quarantined."""
-
-    def __init__(self, name: str, status: Status) -> None:
-        reason = ": " + status.failure.splitlines()[0] if status.failure else ""
-        super().__init__(f"the task {name} is {status.state}{reason}")
-        self.status = status
+MAX_PAGE = 1000
 
 
 class Tasks:
@@ -61,12 +34,15 @@ class Tasks:
             raise ValueError("an application's name needs 1 to 100 letters from a to z, or digits")
         self.source = "/" + name
         self._queue = name
-        self._kinds: dict[str, Kind] = {}
+        self._kinds: dict[str, AnyKind] = {}
+        self._interceptors: list[Interceptor] = []
 
     def kind(
         self,
         name: str,
         *,
+        data: type[Data] | Codec[Data] | UnionType | None = None,
+        result: type[Result] | Codec[Result] | UnionType | None = None,
         queue: str | None = None,
         max_attempts: int | None = None,
         lease: Duration | None = None,
@@ -79,162 +55,119 @@ class Tasks:
         publish_result: bool = False,
         concurrency: int | None = None,
         rate: tuple[int, Duration] | None = None,
-    ) -> "Kind":
+        cron: str | None = None,
+        zone: str | None = None,
+        every: Duration | None = None,
+        overlap: Literal["SKIP", "ALLOW"] | None = None,
+        missed: Literal["LATEST", "ALL", "NONE"] | None = None,
+    ) -> Kind[Data, Result]:
         """Describes a kind. The worker that has its handler declares it in the ledger."""
         if not name or "/" in name or "*" in name:
             raise ValueError(f"a kind needs a name without / and *, not {name!r}")
         if name in self._kinds:
             raise ValueError(f"the kind {name} is described twice; import the first one")
-        times = map(interval, (lease, timeout, backoff, max_backoff))
-        keys = (key, key_group, interval(max_wait))
-        settings = (queue or self._queue, max_attempts, *times, *keys, publish_result)
-        limit = (concurrency, *((rate[0], interval(rate[1])) if rate else (None, None)))
-        self._kinds[name] = Kind(self.source, name, settings, limit)
-        return self._kinds[name]
+        if cron is None and every is None and (zone or overlap or missed):
+            raise ValueError(f"the kind {name} has options of a schedule; add cron or every")
+        options: dict[str, object] = {
+            "queue": queue or self._queue,
+            "max_attempts": max_attempts,
+            "lease": interval(lease),
+            "timeout": interval(timeout),
+            "backoff": interval(backoff),
+            "max_backoff": interval(max_backoff),
+            "key": key,
+            "key_group": key_group,
+            "max_wait": interval(max_wait),
+            "publish_result": publish_result,
+            "concurrency": concurrency,
+            "rate": rate[0] if rate else None,
+            "per": interval(rate[1]) if rate else None,
+            "cron": cron,
+            "zone": zone,
+            "every": interval(every),
+            "overlap": overlap,
+            "missed": missed,
+        }
+        kind: Kind[Data, Result] = Kind(self.source, name, options, data, result)
+        if cron is not None or every is not None:
+            try:
+                kind._data.read("{}")
+            except (ValueError, TypeError, LookupError):
+                raise ValueError(
+                    f"the schedule of {name} has the data {{}}; give all fields a default"
+                ) from None
+        self._kinds[name] = kind
+        return kind
 
-
-class Kind:
-    """A kind of task. Each call is made in the transaction of the connection that it gets."""
-
-    def __init__(
-        self, source: str, name: str, settings: tuple[object, ...], limit: tuple[object, ...]
-    ) -> None:
-        self.name = name
-        self._source = source
-        self._settings = settings
-        self._limit = limit
-        self._handler: Handler | None = None
-
-    def handler(self, function: H) -> H:
-        """Registers the function that runs the tasks. It gets a Task and a connection."""
-        if inspect.iscoroutinefunction(function):
-            raise TypeError(f"the handler of {self.name} runs in a thread; remove its `async`")
-        try:
-            inspect.signature(function).bind("task", "connection")
-        except TypeError:
-            raise TypeError(f"the handler of {self.name} must take (task, connection)") from None
-        if self._handler:
-            raise ValueError(f"the kind {self.name} has a handler already")
-        self._handler = function
+    def interceptor(self, function: AnyInterceptor) -> AnyInterceptor:
+        """Registers a context manager that surrounds each attempt and its transaction."""
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError("put @contextmanager or @asynccontextmanager below @tasks.interceptor")
+        self._interceptors.append(function)
         return function
 
-    def declare(self, connection: Any) -> list[str]:
-        """Creates or updates the kind, and returns the queues in which its tasks can wait."""
-        return self._declare(connection)[0]
+    @call
+    async def schedule_all(
+        self, connection: Any, requests: Iterable[Request], *, traceparent: str | None = None
+    ) -> list[Scheduled]:
+        """Schedules all tasks with one statement, or none. Kind.request() describes each."""
+        return await schedule_all(connection, self.source, list(requests), traceparent)
 
-    def _declare(self, connection: Any) -> tuple[list[str], str | None]:
-        queues, note = first_row(
-            connection,
-            "select queues, note from escapement.declare_kind(%s, %s, %s, null, %s::int,"
-            " %s::interval, %s::interval, %s::interval, %s::interval, %s, %s, %s::interval,"
-            " p_publish_result => %s)",
-            *(self._source, self.name, *self._settings),
-        )
-        first_row(
-            connection,
-            "select escapement.declare_dispatch_limit(%s, %s, %s::int, %s::int, %s::interval)",
-            *(self._source, self.name, *self._limit),
-        )
-        return queues, note
-
-    def schedule(
+    @call
+    async def list(
         self,
         connection: Any,
-        data: object,
         *,
-        id: Id | None = None,
-        delay: Duration | None = None,
-        at: datetime | None = None,
-        expires_after: Duration | None = None,
-        tenant: str = "default",
+        kind: AnyKind | str | None = None,
+        states: Iterable[State] | None = None,
+        tenant: Id | None = None,
         key: Id | None = None,
-        traceparent: str | None = None,
-    ) -> Scheduled:
-        """Schedules a task, unless its id is known. Without an id, it gets a random one."""
-        if at is not None and (delay is not None or at.utcoffset() is None):
-            raise ValueError("give either a delay, or a time with its zone")
-        id = uuid.uuid4() if id is None else id
-        subject = None if key is None else _text(key)
-        payload = to_json(data)
-        state, *known, known_data = first_row(
-            connection,
-            "select state, kind, tenant, subject, data from escapement.schedule_task(%s, %s, %s,"
-            " %s, %s, %s, %s::timestamptz, %s::interval, null, %s::interval, %s)",
-            *self._key(id),
-            *(payload, tenant, subject, at, interval(delay), interval(expires_after), traceparent),
+        limit: int = 100,
+        after: str | None = None,
+    ) -> Page:
+        """One page of the tasks that match all given filters, by kind and id."""
+        wanted = get_args(State) if states is None else [*states]
+        if not set(wanted) <= set(get_args(State)):
+            raise ValueError(f"states is a list of {', '.join(get_args(State))}, not {states!r}")
+        if not 1 <= limit <= MAX_PAGE:
+            raise ValueError(f"the limit is from 1 to {MAX_PAGE}, not {limit}")
+        filters = (
+            None if kind is None else array([kind if isinstance(kind, str) else kind.name]),
+            array(wanted),
+            None if tenant is None else name_of("a tenant", tenant),
+            None if key is None else name_of("a key", key),
         )
-        if state == "NEW":
-            return Scheduled(_text(id), True, "SCHEDULED")
-        if known != [self.name, tenant, subject] or not _same_json(known_data, payload):
-            raise TaskConflictError(
-                f"the task {self.name}/{id} is known with other data, or another tenant or key;"
-                " use another id"
-            )
-        return Scheduled(_text(id), False, state)
-
-    def cancel(self, connection: Any, id: Id) -> Cancellation:
-        """With the answer CANCELLED, the task has no effect, even if its handler is running."""
-        row = first_row(connection, "select escapement.cancel_task(%s, %s, %s)", *self._key(id))
-        return cast(Cancellation, row[0])
-
-    def find(self, connection: Any, id: Id) -> Status | None:
-        return self._status(connection, id, None)
-
-    def wait(self, connection: Any, id: Id, timeout: Duration) -> Any:
-        """Returns the task's result when it is done. Raises TaskFailedError or TimeoutError."""
-        deadline = time.monotonic() + seconds(timeout)
-        with closing(Waiter(connection, *self._key(id)[:2])) as waiter:
-            return self._wait(connection, id, deadline, waiter)
-
-    def _wait(self, connection: Any, id: Id, deadline: float, waiter: Waiter) -> Any:
-        try:
-            status = self._status(connection, id, 0, waiter.listens)
-        except Exception as refusal:
-            if sqlstate(refusal) != "25000":
-                raise
-            # Waiting can't succeed in a transaction. Outside of one, the next call works.
-            try:
-                status = self._status(connection, id, None, waiter.listens)
-            except Exception:  # noqa: BLE001
-                raise refusal from None
         while True:
-            if status and status.state == "DONE":
-                return status.result
-            if status and status.state in ("CANCELLED", "FAILED", "QUARANTINED"):
-                raise TaskFailedError(f"{self.name}/{id}", status)
-            left = deadline - time.monotonic()
-            if left <= 0:
-                state = status.state if status else "not known"
-                raise TimeoutError(f"the task {self.name}/{id} is still {state}")
-            waiter.pause(left)
-            status = self._status(connection, id, None, waiter.listens)
+            found = await rows(
+                connection,
+                "select next_page, id, kind, data, state, due_at, tenant, subject, attempts,"
+                " failure from escapement.internal_list_tasks(%s, %s::text::text[],"
+                " %s::text::text[], %s, %s, %s, %s::text::int)",
+                *(self.source, *filters, after, str(limit)),
+            )
+            after = found[-1][0] if found else None
+            listed = [self._listed(*row[1:]) for row in found if row[0] is None]
+            if listed or after is None:
+                return Page(listed, after)
 
-    def _status(
-        self, connection: Any, id: Id, wait: Duration | None, listens: bool = False
-    ) -> Status | None:
-        """If it `listens`, the ledger sends notifications of ended tasks for a while."""
-        call: LiteralString = "internal_poll_result" if listens else "task_result"
-        row = first_row(
-            connection,
-            f"select state, result, failure from escapement.{call}(%s, %s, %s, %s::interval)",
-            *(*self._key(id), interval(wait)),
+    def _listed(self, event_id: str, kind: str, data: bytes | None, *others: Any) -> ListedTask:
+        read = self._kinds[kind]._data.read if kind in self._kinds else json.loads
+        state, due_at, tenant, key, attempts, failure = others
+        payload = functools.partial(read, bytes(data or b""))
+        id = event_id.removeprefix(kind + "/")
+        return ListedTask(id, kind, state, due_at, tenant, key, attempts, failure, payload)
+
+
+def handled_kinds(tasks: Tasks, chosen: Iterable[AnyKind | str] | None) -> dict[str, AnyKind]:
+    """The chosen kinds by their names; by default, all that have a handler."""
+    handled = {name: kind for name, kind in tasks._kinds.items() if kind._handler}
+    if not handled:
+        raise ValueError("no kind has a handler; import the modules with @kind.handler first")
+    if chosen is None:
+        return handled
+    names = [one if isinstance(one, str) else one.name for one in chosen]
+    if not names or not set(names) <= set(handled):
+        raise ValueError(
+            f"kinds is a list of those with a handler: {', '.join(sorted(handled))}; not {chosen}"
         )
-        if row is None:
-            return None
-        return Status(row[0], None if row[1] is None else json.loads(bytes(row[1])), row[2])
-
-    def _key(self, id: Id) -> tuple[str, str, str]:
-        return self._source, f"{self.name}/{_text(id)}", self.name
-
-
-def _text(id: object) -> str:
-    if not isinstance(id, Id) or isinstance(id, bool) or id == "":
-        raise ValueError(f"an id or key is a string, a whole number or a UUID, not {id!r}")
-    return str(id)
-
-
-def _same_json(stored: bytes | None, text: str) -> bool:
-    try:
-        return stored is not None and bool(json.loads(bytes(stored)) == json.loads(text))
-    except ValueError:
-        return False
+    return {name: handled[name] for name in names}

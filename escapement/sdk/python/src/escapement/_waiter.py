@@ -1,5 +1,6 @@
 """The pauses between the polls for a result. A notification of the task's end cuts one short."""
 
+import asyncio
 import hashlib
 import os
 import threading
@@ -11,7 +12,7 @@ import psycopg
 from psycopg.conninfo import make_conninfo
 
 from escapement._listener import Listener
-from escapement._sql import of_psycopg
+from escapement._styles import Event
 
 FIRST_PAUSE_SECONDS = 0.01
 LONGEST_PAUSE_SECONDS = 0.25
@@ -36,13 +37,14 @@ if hasattr(os, "register_at_fork"):
 class Waiter:
     """Create it before the first poll, so that it misses no notification."""
 
-    def __init__(self, connection: Any, source: str, id: str) -> None:
+    def __init__(self, own: Any, source: str, id: str) -> None:
+        """`own` is the driver's connection. With another driver than psycopg, nothing listens."""
         self.token = hashlib.sha256(f"{source} {id}".encode()).hexdigest()[:8]
-        self.woken = threading.Event()
+        self.woken = Event()
         self._pause = FIRST_PAUSE_SECONDS
         self._quiet = 0.0
         self._database: _Database | None = None
-        if own := of_psycopg(connection):
+        if isinstance(own, psycopg.Connection | psycopg.AsyncConnection):
             # The first poll reports a broken connection.
             with suppress(psycopg.Error), _lock:
                 key = (own.pgconn.host, own.pgconn.port, own.pgconn.db, own.pgconn.user)
@@ -56,22 +58,31 @@ class Waiter:
     def listens(self) -> bool:
         return self._database is not None and self._database.listening
 
-    def pause(self, longest: float) -> None:
+    async def pause(self, longest: float, is_async: bool) -> None:
         if self._database:
             self._database.start_once()
         pause, started_at = min(self._pause, longest), time.monotonic()
         self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
-        if self.woken.wait(pause):
+        if await _wait(self.woken, pause, is_async):
             # Each wake-up that doesn't end the wait delays the next one more, so that a flood of
             # them causes no more polls than none.
             if (left := started_at + min(self._quiet, pause) - time.monotonic()) > 0:
-                time.sleep(left)
+                await _wait(Event(), left, is_async)
             self._quiet = min(2 * self._quiet or 0.01, LONGEST_PAUSE_SECONDS)
         self.woken.clear()
 
     def close(self) -> None:
         if self._database:
             self._database.remove(self)
+
+
+async def _wait(event: Event, longest: float, is_async: bool) -> bool:
+    if not is_async:
+        return event.wait(longest)
+    with suppress(TimeoutError):
+        async with asyncio.timeout(longest):
+            await event
+    return event.is_set()
 
 
 class _Database(Listener):

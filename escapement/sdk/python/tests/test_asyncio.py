@@ -1,0 +1,263 @@
+"""Asynchronous handlers beside an application's event loop. WorkerConformance has their crashes."""
+
+import asyncio
+import contextvars
+import signal
+import socket
+import threading
+from contextlib import asynccontextmanager
+
+import httpx
+import psycopg
+import pytest
+from conftest import block, until
+from sqlalchemy import text
+from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
+
+from escapement import Worker
+
+DRIVERS = pytest.mark.parametrize("driver", ["psycopg", "asyncpg"])
+
+FAILS_TWICE = """
+calls = []
+async def send_invoice(id, key):
+    calls.append(key)
+    if len(calls) < 3:
+        raise ConnectionError("the mail server is down")
+"""
+
+
+def beside(tasks, ledger, steps, **options):
+    """Runs the steps in a thread, while a worker is on a new event loop."""
+
+    async def main():
+        async with Worker(tasks, ledger.url, poll_interval=0.02, **options):
+            return await asyncio.to_thread(steps)
+
+    return asyncio.run(main())
+
+
+def beside_sessions(driver, tasks, ledger, steps):
+    async def main():
+        engine = create_async_engine(ledger.url.replace(":", f"+{driver}:", 1))
+        begin = async_sessionmaker(engine).begin
+        async with Worker(tasks, ledger.url, poll_interval=0.02, grace=0, transaction=begin):
+            await asyncio.to_thread(steps)
+        assert engine.pool.checkedout() == 0
+        await engine.dispose()
+
+    asyncio.run(main())
+
+
+@DRIVERS
+def test_the_guides_fastapi_application_leaves_one_row(driver, python, tmp_path, ledger, db):
+    (tmp_path / "app.py").write_text(block("python", "FastAPI(lifespan"))
+    (tmp_path / "mail.py").write_text(FAILS_TWICE)
+    db.execute("create table invoice (id int, amount numeric)")
+    url = ledger.url.replace(":", f"+{driver}:", 1)
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    server = python("-m", "uvicorn", "app:app", "--port", str(port), DATABASE_URL=url)
+    server.await_output("Uvicorn running")
+    order = {"id": 17, "amount": "0.10"}
+    answer = httpx.post(f"http://127.0.0.1:{port}/orders", json=order, timeout=120, trust_env=False)
+    assert answer.status_code == 200
+    ledger.await_tasks("DONE")
+    server.terminate()
+    assert "Application shutdown complete" in server.finish(-signal.SIGTERM)
+    assert ledger.outcomes() == ["FAILED", "FAILED", "COMPLETED"]
+    assert db.execute("select id, amount::text from invoice").fetchall() == [(17, "0.10")]
+    assert ledger.column("select id from escapement.processes") == []
+
+
+@DRIVERS
+def test_a_session_is_rolled_back_if_it_commits_or_its_task_is_cancelled_or_released(
+    driver, ledger, db, tasks
+):
+    job, waiting = tasks.kind("job", lease=3), []
+
+    @job.handler
+    async def run(task, session):
+        await session.execute(text("insert into note values (:n)"), {"n": task.data})
+        if task.data == "commits":
+            await session.commit()
+        elif task.data != "works":
+            waiting.append(task.data)
+            await session.execute(text("select pg_sleep(600)"))
+
+    def steps():
+        for id in ("commits", "cancelled", "released"):
+            job.schedule(db, id, id=id)
+        until(lambda: {"cancelled", "released"} <= set(waiting))
+        job.cancel(db, "cancelled")
+        ledger.await_tasks("CANCELLED")
+        ledger.await_tasks("QUARANTINED")
+        job.schedule(db, "works", id="works")
+        job.wait(db, "works", 120)
+
+    beside_sessions(driver, tasks, ledger, steps)
+    assert ledger.notes() == ["works"]
+    assert "must not end its transaction" in job.find(db, "commits").failure
+    assert job.find(db, "released").state == "SCHEDULED"
+
+
+def test_a_lease_is_renewed_while_the_event_loop_is_blocked(ledger, db, tasks):
+    job = tasks.kind("job", lease=3)
+    outlived = "select 1 from escapement.task where lease_until > claimed_at + interval '4.5 s'"
+
+    @job.handler
+    async def run(task, connection):
+        await connection.execute("insert into note values (%s)", [str(task.attempt)])
+        until(lambda: ledger.column(outlived))  # blocks
+
+    beside(tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120)))
+    assert ledger.outcomes() == ["COMPLETED"]
+
+
+def test_handlers_run_on_the_loop_that_enters_the_worker_and_share_no_context(ledger, db, tasks):
+    job, plain = tasks.kind("job"), tasks.kind("plain")
+    variable = contextvars.ContextVar("variable")
+    loops = []
+
+    @tasks.interceptor
+    @asynccontextmanager
+    async def note_loop(task):
+        loops.append(asyncio.get_running_loop())
+        yield
+
+    @job.handler
+    async def run(task, connection):
+        before = variable.get()
+        variable.set("of a handler")
+        return before
+
+    plain.handler(lambda task, connection: None)
+    worker = Worker(tasks, ledger.url, concurrency=1, poll_interval=0.02)  # before any loop
+
+    async def main():
+        variable.set("of the lifespan")
+        with pytest.raises(RuntimeError, match="async with worker"):
+            worker.run()
+        async with worker, await psycopg.AsyncConnection.connect(ledger.url, autocommit=True) as c:
+            for id in (1, 2):
+                await job.schedule(c, 0, id=id)
+                assert await job.wait(c, id, 120) == "of the lifespan"
+            await plain.schedule(c, 0, id=1)
+            await asyncio.to_thread(until, lambda: plain.find(db, 1).failure)
+        assert loops == [asyncio.get_running_loop()] * 2
+
+    asyncio.run(main())
+    assert "is asynchronous, so the handler needs `async`" in plain.find(db, 1).failure
+
+
+def test_one_worker_runs_both_styles_within_its_concurrency(ledger, db, tasks):
+    on_loop, in_thread = tasks.kind("on-loop"), tasks.kind("in-thread")
+    running, most = set(), []
+
+    @on_loop.handler
+    async def first(task, connection):
+        running.add(task), most.append(len(running))
+        await connection.execute("insert into note select %s from pg_sleep(0.005)", [task.event_id])
+        running.remove(task)
+
+    @in_thread.handler
+    def second(task, connection):
+        running.add(task), most.append(len(running))
+        connection.execute("insert into note select %s from pg_sleep(0.005)", [task.event_id])
+        running.remove(task)
+
+    def steps():
+        tasks.schedule_all(db, [k.request(n) for n in range(50) for k in (on_loop, in_thread)])
+        ledger.await_tasks("DONE", 100)
+
+    beside(tasks, ledger, steps, concurrency=3)
+    assert len(set(ledger.notes())) == len(ledger.notes()) == 100
+    assert max(most) <= 3
+
+
+@pytest.mark.parametrize("everything", [False, True], ids=["the lifespan", "all tasks"])
+def test_a_cancellation_at_shutdown_releases_the_tasks(everything, ledger, db, tasks):
+    job, started = tasks.kind("job", max_attempts=1, lease=600), []
+
+    @job.handler
+    async def run(task, connection):
+        await connection.execute("insert into note values ('half done')")
+        started.append(task)
+        await asyncio.Future()
+
+    async def lifespan():
+        async with Worker(tasks, ledger.url, poll_interval=0.02, grace=600):
+            job.schedule(db, 1), job.schedule(db, 2)
+            await asyncio.Future()
+
+    async def main():
+        living = asyncio.create_task(lifespan())
+        await asyncio.to_thread(until, lambda: len(started) == 2)
+        if not everything:  # otherwise asyncio.run() cancels them
+            living.cancel()
+            await started[0].stopping
+            living.cancel()
+            await asyncio.wait([living])
+
+    asyncio.run(main())
+    assert (
+        ledger.column("select state || ' ' || tries_left from escapement.task")
+        == ["SCHEDULED 1"] * 2
+    )
+    assert ledger.notes() == []
+
+
+def test_a_worker_whose_loop_is_closed_ends(ledger, tasks):
+    tasks.kind("job").handler(lambda task, connection: None)
+    worker = asyncio.run(Worker(tasks, ledger.url, poll_interval=0.02).__aenter__())
+    assert worker._ended.wait(120)
+
+
+def test_failures_within_asyncio_use_tries_and_late_queries_write_nothing(ledger, db, tasks):
+    job, late, gate = tasks.kind("job", backoff=0.01), [], asyncio.Event()
+
+    async def fail():
+        await asyncio.sleep(0)
+        raise OSError("no stock")
+
+    async def write_later(connection):
+        await gate.wait()
+        try:
+            await connection.execute("insert into note values ('late')")
+        except psycopg.InterfaceError as error:
+            late.append(str(error))
+
+    @job.handler
+    async def run(task, connection):
+        if task.attempt == 1:
+            await asyncio.gather(write_later(connection), fail())
+        elif task.attempt == 2:
+            gate.set()
+            await asyncio.to_thread(until, lambda: late or ledger.notes())
+            await asyncio.gather(connection.execute("select pg_sleep(600)"), fail())
+        elif task.attempt == 3:
+            async with asyncio.TaskGroup() as group:
+                group.create_task(fail())
+        elif task.attempt == 4:
+            raise asyncio.CancelledError
+        await connection.execute("insert into note values ('once')")
+
+    beside(tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120)), concurrency=1)
+    assert ledger.outcomes() == ["FAILED"] * 4 + ["COMPLETED"]
+    assert "(caused by OSError: no stock)" in ledger.failures()[2]
+    assert late == ["the attempt has ended; await each of its queries"]
+    assert ledger.notes() == ["once"]
+
+
+def test_a_start_that_fails_raises_in_the_lifespan(ledger, empty, tasks):
+    @tasks.kind("job").handler
+    async def run(task, connection): ...
+
+    async def enter(url, **options):
+        async with Worker(tasks, url, **options):
+            pytest.fail("it has started")
+
+    with pytest.raises(ValueError, match="has no ledger"):
+        asyncio.run(enter(empty))
+    with pytest.raises(TypeError, match="needs an asynchronous `transaction`"):
+        asyncio.run(enter(ledger.url, transaction=threading.Lock))
