@@ -1,5 +1,6 @@
 """The program that WorkerConformance drives. Node's conformance.js does the same."""
 
+import asyncio
 import json
 import logging
 import os
@@ -7,6 +8,7 @@ import signal
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
@@ -14,8 +16,10 @@ import psycopg
 from psycopg.rows import dict_row
 
 from escapement import PermanentError, Snooze, TaskFailedError, Tasks, Worker, _listener, _waiter
+from escapement._styles import awaited, complete
 
 url, settings = sys.argv[1], json.loads(sys.argv[2])
+is_async = settings.get("asyncio")
 if heartbeat := settings.get("heartbeat"):
     _listener.HEARTBEAT_SECONDS = _waiter.IDLE_SECONDS = heartbeat
     _listener.TIMEOUT_SECONDS = 4 * heartbeat
@@ -40,11 +44,14 @@ def say(line):
     os.write(1, (line + "\n").encode())
 
 
-@job.handler
-def run(task, connection):
+async def pause():
+    await asyncio.sleep(0.01) if is_async else time.sleep(0.01)  # noqa: ASYNC251
+
+
+async def run(task, connection):
     n, action = task.data["n"], task.data["action"]
-    connection.execute("update account set runs = runs + 1 where n = %s", [n])
-    connection.execute("insert into effect values (%s, %s)", [n, task.attempt])
+    await awaited(connection.execute("update account set runs = runs + 1 where n = %s", [n]))
+    await awaited(connection.execute("insert into effect values (%s, %s)", [n, task.attempt]))
     ran = Path(f"ran-{n}")
     if ran.exists() and action != "until stopped":
         action = None
@@ -52,11 +59,12 @@ def run(task, connection):
     say(f"started {n}/{task.attempt}")
     match action:
         case "hold" | "seem fast and hold":
-            worker._finished += 0 if action == "hold" else 10_000
+            worker._fetcher.handlers._finished += 0 if action == "hold" else 10_000
             while not os.path.exists("gate"):
-                time.sleep(0.01)
+                await pause()
         case "until stopped":
-            task.stopped.wait()
+            with suppress(asyncio.CancelledError):
+                await asyncio.Future() if is_async else task.stopped.wait()
             say(f"stopped {n}")
         case "throw":
             raise RuntimeError("no stock \0\ud800" + "x" * 100_000)
@@ -66,24 +74,24 @@ def run(task, connection):
             raise Snooze(0.01)
         case "swallow":
             try:
-                connection.execute("select 1 / 0")
+                await awaited(connection.execute("select 1 / 0"))
             except psycopg.Error:
                 say("swallowed")
         case "commit":
-            connection.commit()
+            await awaited(connection.commit())
         case "rollback":
-            connection.execute("select 1; rollback")
+            await awaited(connection.execute("select 1; rollback"))
         case "become read-only":
-            connection.execute("set default_transaction_read_only = on")
+            await awaited(connection.execute("set default_transaction_read_only = on"))
         case "only read":
-            connection.execute("set transaction read only")
+            await awaited(connection.execute("set transaction read only"))
         case "throw while streaming" | "return while streaming":
             run.rows = connection.cursor().stream("select generate_series(1, 3)")
             next(run.rows)
             if action.startswith("throw"):
                 raise psycopg.errors.ReadOnlySqlTransaction("on another connection")
         case "change the encoding":
-            connection.execute("set client_encoding = latin1")
+            await awaited(connection.execute("set client_encoding = latin1"))
         case "give up":
             raise psycopg.Rollback
         case "large":
@@ -91,6 +99,9 @@ def run(task, connection):
         case "unwritable":
             return object()
     return {"n": n, "text": "'é\\"}
+
+
+job.handler(run if is_async else lambda task, connection: complete(run(task, connection)))
 
 
 def wait_for_failure(id):

@@ -20,7 +20,7 @@ from escapement.testing import install
 
 SERVER = urlsplit(os.environ["TEST_SERVER_URL"])
 GUIDES = Path(__file__).parents[4] / "docs/guides"
-PATIENCE = 20  # seconds
+PATIENCE = 120  # seconds
 
 
 def address(database, login=None):

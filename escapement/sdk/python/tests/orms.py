@@ -1,4 +1,4 @@
-"""Schedules and runs tasks with Django's or SQLAlchemy's connections, as the guide shows."""
+"""Schedules and runs tasks with Django's or SQLAlchemy's connections."""
 
 import sys
 import threading
@@ -9,6 +9,7 @@ from psycopg.conninfo import conninfo_to_dict
 
 from escapement import TaskFailedError, Tasks, Worker
 from escapement._sql import first_row
+from escapement._styles import complete
 
 url, orm, scenario = sys.argv[1:]
 tasks = Tasks("Shop App")
@@ -117,7 +118,7 @@ first = threading.Lock()
 def first_session_is_read_only():
     if first.acquire(blocking=False):
         with transaction() as own:
-            first_row(own, "select set_config('default_transaction_read_only', 'on', false)")
+            complete(first_row(own, "set default_transaction_read_only = on"))
     return transaction()
 
 

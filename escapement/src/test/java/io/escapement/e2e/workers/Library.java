@@ -112,9 +112,10 @@ public abstract class Library {
   }
 
   /** Copies the library's conformance program into a project, and returns its path there. */
-  Path conformanceProgram(Path into) throws IOException {
+  synchronized Path conformanceProgram(Path into) throws IOException {
     Path source = CHECKOUT.resolve(folder).resolve(conformance);
-    return Files.copy(source, into.resolve(source.getFileName()));
+    Path copy = into.resolve(source.getFileName());
+    return Files.exists(copy) ? copy : Files.copy(source, copy);
   }
 
   /** The same for a release's program and project. */

@@ -17,7 +17,7 @@ final class PythonLibrary extends Library {
   @Override
   void requireTools() throws Exception {
     Tool.require("python3", "python3");
-    String modules = "import build, django, flit_core, pip, psycopg, sqlalchemy";
+    String modules = "import build, django, fastapi, flit_core, pip, psycopg, pytest, sqlalchemy";
     assumeTrue(
         Boolean.parseBoolean(System.getenv("CI"))
             || new ProcessBuilder("python3", "-c", modules).start().waitFor() == 0,

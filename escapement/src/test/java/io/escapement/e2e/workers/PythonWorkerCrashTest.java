@@ -51,19 +51,16 @@ class PythonWorkerCrashTest extends WorkerConformance {
         import django.db
         from escapement import Tasks, Worker
 
-        async def coroutine(task, connection): ...
-
         tasks = Tasks("shop")
         job = tasks.kind("job")
-        for wrong in (coroutine, lambda task: None):
-            try:
-                job.handler(wrong)
-            except TypeError as error:
-                print(error)
+        try:
+            job.handler(lambda task: None)
+        except TypeError as error:
+            print(error)
         Worker(tasks)
         """);
     try (var mistakes = Library.PYTHON.start(program, directory)) {
-      assertThat(mistakes.finish()).contains("remove its `async`", "must take (task, connection)");
+      assertThat(mistakes.finish()).contains("must take (task, connection)");
       assertThat(mistakes.err()).content().contains("give Worker a `transaction`");
     }
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * How notifications wake a library. Nothing is timed: polls are an hour apart, and no ingest runs,
  * so only a wake-up can explain progress.
  */
-abstract class WakeUpScenarios extends WorkerProtocolScenarios {
+abstract class WakeUpScenarios extends HandlerFaultScenarios {
 
   static final Map<String, Object> RARE_POLLS = Map.of("poll", 3600);
 
@@ -38,7 +38,7 @@ abstract class WakeUpScenarios extends WorkerProtocolScenarios {
   private static final String SILENTLY = "set constraints all immediate;";
 
   WakeUpScenarios(Library library) {
-    super(library, null);
+    super(library);
   }
 
   @Test

@@ -62,6 +62,11 @@ abstract class WorkerFixture {
     this.release = release;
   }
 
+  /** Whether Python's handler is a coroutine. */
+  boolean usesAsyncio() {
+    return false;
+  }
+
   @BeforeAll
   void installAndStart() throws Exception {
     program =
@@ -172,6 +177,7 @@ abstract class WorkerFixture {
   private Tool start(Path script, String url, Map<String, Object> settings) throws IOException {
     Map<String, Object> all =
         new HashMap<>(Map.of("lease", 600, "timeout", 600, "concurrency", 4, "grace", 600));
+    all.put("asyncio", usesAsyncio());
     all.putAll(settings);
     return closedAfterTest(library.start(script, directory, url, JSON.writeValueAsString(all)));
   }

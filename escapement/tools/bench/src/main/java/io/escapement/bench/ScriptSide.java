@@ -31,7 +31,7 @@ record ScriptSide(String name, Process process) implements Worker {
         directory.resolve(
             switch (side) {
               case NODE -> "node_modules/escapement";
-              case PYTHON, PSYCOPG -> PYTHON;
+              case PYTHON, ASYNCIO, PSYCOPG -> PYTHON;
               default -> "node_modules/pg-boss";
             }));
   }
@@ -60,7 +60,7 @@ record ScriptSide(String name, Process process) implements Worker {
 
   private static ScriptSide start(
       Side side, Path directory, LedgerConfig login, String task, int first, int second) {
-    String script = side == Side.PYTHON || side == Side.PSYCOPG ? "sides.py" : "sides.mjs";
+    String script = side.usesPython() ? "sides.py" : "sides.mjs";
     List<String> arguments = List.of(task, "" + first, "" + second);
     return start(side.toString(), script, directory, login, Redirect.INHERIT, arguments);
   }

@@ -19,6 +19,7 @@ enum Side {
   NODE,
   PG_BOSS_SINGLE,
   PYTHON,
+  ASYNCIO,
   PSYCOPG;
 
   static Side named(String name) {
@@ -38,7 +39,7 @@ enum Side {
       case BATCH -> Optional.of(PG_BOSS);
       case JPA, JPA_SINGLE -> Optional.of(DB_SCHEDULER_JPA);
       case NODE -> Optional.of(PG_BOSS_SINGLE);
-      case PYTHON -> Optional.of(PSYCOPG);
+      case PYTHON, ASYNCIO -> Optional.of(PSYCOPG);
       case DB_SCHEDULER, PG_BOSS, DB_SCHEDULER_JPA, PG_BOSS_SINGLE, PSYCOPG -> Optional.empty();
     };
   }
@@ -51,8 +52,12 @@ enum Side {
     return this == JPA || this == JPA_SINGLE || this == DB_SCHEDULER_JPA;
   }
 
+  boolean usesPython() {
+    return this == PYTHON || this == ASYNCIO || this == PSYCOPG;
+  }
+
   boolean isScript() {
-    return EnumSet.of(PG_BOSS, NODE, PG_BOSS_SINGLE, PYTHON, PSYCOPG).contains(this);
+    return usesPython() || EnumSet.of(PG_BOSS, NODE, PG_BOSS_SINGLE).contains(this);
   }
 
   @Override

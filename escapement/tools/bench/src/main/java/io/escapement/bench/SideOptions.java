@@ -35,7 +35,7 @@ final class SideOptions {
       split = ",",
       description =
           "What is measured (application): single (a transaction for each task), shared (shared"
-              + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss and pg-boss-single, and node, python and psycopg if they are installed there as docs/benchmarks.md says; with"
+              + " transactions), batch (a batch handler), db-scheduler; with --peers pg-boss and pg-boss-single, and node, python, asyncio and psycopg if they are installed there as docs/benchmarks.md says; with"
               + " --jpa also jpa (@OnTask, shared transactions), jpa-single and db-scheduler-jpa. Default: all"
               + " that are available")
   private List<String> sideNames = List.of();

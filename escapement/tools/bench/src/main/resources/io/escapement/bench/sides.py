@@ -46,6 +46,10 @@ def handle(task: Task, connection: psycopg.Connection[Any]) -> None:
     connection.execute(INSERT, [task.data["job"]])
 
 
+async def handle_async(task: Task, connection: psycopg.AsyncConnection[Any]) -> None:
+    await connection.execute(INSERT, [task.data["job"]])
+
+
 if command == "load":
     load(*numbers)
 elif command == "psycopg":
@@ -54,5 +58,5 @@ elif command == "psycopg":
 else:
     logging.getLogger("escapement").addFilter(lambda record: "differs" not in record.msg)
     tasks = Tasks("bench")
-    tasks.kind("bench.transactional").handler(handle)
+    tasks.kind("bench.transactional").handler(handle_async if command == "asyncio" else handle)
     Worker(tasks, url, concurrency=numbers[1]).run()
