@@ -1,10 +1,13 @@
 """Prints the public API of the installed package. A compatible change keeps every line."""
 
 import dataclasses
+import importlib.util
 import inspect
 import re
 
 import escapement
+
+MADE = ("Kind", "ListedTask", "Page", "Request")  # only by the library
 
 
 def parameters(name, function):
@@ -26,13 +29,19 @@ def members(name, cls):
     for member, value in inspect.getmembers(cls):
         if not member.startswith("_"):
             yield f"{name}.{member}"
-        # Only Tasks creates a Kind.
-        callable_by_users = not member.startswith("_") or (member == "__init__" and name != "Kind")
+        callable_by_users = not member.startswith("_") or (
+            member == "__init__" and name not in MADE
+        )
         if callable_by_users and inspect.isfunction(value):
             yield from parameters(f"{name}.{member}", value)
 
 
-for export in escapement.__all__:
-    print(export)
-    thing = getattr(escapement, export)
-    print(*(members if inspect.isclass(thing) else parameters)(export, thing), sep="\n")
+def exports(module, prefix=""):
+    for export in module.__all__:
+        name, thing = prefix + export, getattr(module, export)
+        print(name, *(members if inspect.isclass(thing) else parameters)(name, thing), sep="\n")
+
+
+exports(escapement)
+if importlib.util.find_spec("escapement.testing"):  # 0.4.0 has none
+    exports(importlib.import_module("escapement.testing"), "testing.")

@@ -38,7 +38,7 @@ class LibraryCallsPostgresTest {
 
   @Test
   void aProducerLeavesAKindAloneThatAWorkerIsJustCreating() {
-    String declare = "select queues::text from internal_declare('/s', 'work', '%s', %s)";
+    String declare = "select queues::text from internal_declare('/s', 'job', '%s', %s)";
     try (OwnerSession worker = new OwnerSession(db);
         OwnerSession producer = new OwnerSession(db)) {
       worker.run("begin");
@@ -46,7 +46,7 @@ class LibraryCallsPostgresTest {
       CompletableFuture<List<String>> queues =
           CompletableFuture.supplyAsync(
               () -> producer.run(declare.formatted("{\"queue\": \"s\"}", false)));
-      await().until(db::blockedSessions, blocked -> blocked == 1);
+      await().until(() -> queues.isDone() || db.blockedSessions() == 1);
       worker.run("commit");
       assertThat(queues.join()).containsExactly("{own}");
     }

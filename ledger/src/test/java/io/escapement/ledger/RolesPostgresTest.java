@@ -518,7 +518,7 @@ class RolesPostgresTest {
                     // resets the caller's role
                     + " and proname <> 'internal_reset_session'"
                     // ends only the caller's own sessions
-                    + " and proname <> 'worker_fetch'"
+                    + " and proname not in ('worker_fetch', 'internal_worker_prefetch')"
                     // creates roles, which an operator must not be able to do
                     + " and proname <> 'setup_application'"))
         .as("functions that are not security definer")
