@@ -1,16 +1,16 @@
+export type { Adapter, Database, Queryable } from "./adapter.js";
+export type { Id } from "./arguments.js";
+export type { Codec } from "./codec.js";
+export type { KindOptions } from "./kind-options.js";
+export type { Kind } from "./kind.js";
+export type { ListedTask, ListOptions, TaskPage } from "./listing.js";
+export type { Logger } from "./log.js";
+export type { ScheduleOptions, TaskRequest } from "./scheduling.js";
+export { TaskConflictError, TaskFailedError, WaitTimeoutError } from "./status.js";
+export type { Cancellation, Rescheduling, Scheduled, State, Status } from "./status.js";
 export { PermanentError, Snooze } from "./task.js";
-export type { Handler, Task } from "./task.js";
-export { TaskConflictError, TaskFailedError, Tasks, WaitTimeoutError } from "./tasks.js";
-export type {
-  Cancellation,
-  Id,
-  Kind,
-  KindOptions,
-  Queryable,
-  Scheduled,
-  ScheduleOptions,
-  State,
-  Status,
-} from "./tasks.js";
+export type { Handler, Interceptor, Task } from "./task.js";
+export { Tasks } from "./tasks.js";
+export type { TasksOptions } from "./tasks.js";
 export { Worker } from "./worker.js";
-export type { Logger, WorkerOptions } from "./worker.js";
+export type { WorkerOptions } from "./worker.js";

@@ -1,16 +1,20 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import pg from "pg";
-import { Attempt, type Fetched, literal, RELEASE } from "./attempt.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import type pg from "pg";
+import { requireKnown, shown } from "./arguments.js";
+import { Attempt, type Transactions } from "./attempt.js";
+import { RELEASE } from "./failure.js";
+import type { AnyKind } from "./kind.js";
+import { Ledger } from "./ledger.js";
 import { Listener } from "./listener.js";
-import type { Handler } from "./task.js";
-import { interval, requireKnown, type Tasks } from "./tasks.js";
+import { Log, type Logger } from "./log.js";
+import { OrmTransactions } from "./orm-transactions.js";
+import { PoolTransactions } from "./pool-transactions.js";
+import { configOf, newPool } from "./pools.js";
+import { stopOnSignal } from "./signals.js";
+import type { AnyTasks } from "./tasks.js";
 import { type Admission, WakeUps, WORKER_CHANNELS } from "./wakeups.js";
-
-export interface Logger {
-  info(message: string): void;
-  warn(message: string): void;
-}
 
 export interface WorkerOptions {
   /** How many handlers run at once, each with a connection. 8 by default. */
@@ -21,13 +25,18 @@ export interface WorkerOptions {
   graceMs?: number;
   /** The address of PostgreSQL itself, for wake-ups, if the worker connects to a pooler. */
   directUrl?: string;
+  /** The kinds to run. By default all that have a handler. */
+  kinds?: readonly (string | { readonly name: string })[];
   logger?: Logger;
 }
 
+const OPTIONS = ["concurrency", "pollIntervalMs", "graceMs", "directUrl", "kinds", "logger"];
 const PREFETCH_MS = 200; // it fetches ahead what its handlers finish in this time
 const MAX_PREFETCH = 250;
 const MAX_WAIT_MS = 1000; // then a fetched task is released for other workers
 const REPORT_MS = 2000; // a busy worker fetches this often too, so that `status` knows it
+const SCHEDULES_MS = 10_000; // between two reports of the schedules in the code
+const ROLLBACK_MS = 2000; // for ORMs, after the grace period
 const RETRY_MS = 500;
 const QUIET_MS = 10_000; // between two warnings about the ledger
 const MIN_POLL_MS = 10;
@@ -35,16 +44,20 @@ const MIN_POLL_MS = 10;
 /** Runs the handlers of an application's kinds, renews their leases, and records their failures. */
 export class Worker {
   private readonly name = `${process.pid}@${hostname()}/${randomBytes(4).toString("hex")}`;
-  private readonly options: Required<Omit<WorkerOptions, "directUrl">>;
+  private readonly options: Required<Omit<WorkerOptions, "directUrl" | "kinds" | "logger">>;
+  private readonly chosen: WorkerOptions["kinds"];
+  private readonly log: Log;
   private readonly direct: pg.ClientConfig;
-  private readonly ledger: pg.Pool;
-  private readonly pool: pg.Pool;
-  private readonly handlers = new Map<string, Handler<never, unknown>>();
+  private readonly pools: { ledger: pg.Pool; handlers: pg.Pool };
+  private readonly ledger: Ledger;
+  private readonly transactions: Transactions;
+  private kinds = new Map<string, AnyKind>();
   private queues: [string, string[]][] = [];
   private readonly held = new Set<Attempt>();
   private readonly running = new Set<Attempt>();
   private readonly wakeUps = new WakeUps();
   private ready: Attempt[] = [];
+  private started = false;
   private stopAt = Infinity;
   private fetchAt = 0;
   private fetchedAt = 0;
@@ -53,47 +66,50 @@ export class Worker {
   private prefetch = 0;
   private aheadMs = PREFETCH_MS;
   private pause = MIN_POLL_MS;
-  private quietUntil = 0;
+  private schedulesAt = 0;
   private woken = false;
   private endSleep?: () => void;
 
   constructor(
-    private readonly tasks: Tasks,
+    private readonly tasks: AnyTasks,
     database: string | pg.PoolConfig = {},
     options: WorkerOptions = {},
   ) {
-    const { concurrency = 8, pollIntervalMs = 250, graceMs = 20_000, logger = console } = options;
-    this.options = { concurrency, pollIntervalMs, graceMs, logger };
-    requireKnown(options, [...Object.keys(this.options), "directUrl"]);
+    requireKnown(options, OPTIONS);
+    const { concurrency = 8, pollIntervalMs = 250, graceMs = 20_000, kinds, logger } = options;
+    this.options = { concurrency, pollIntervalMs, graceMs };
+    this.chosen = kinds;
+    this.log = logger ? new Log(logger) : tasks.log;
     if (!(Number.isInteger(concurrency) && concurrency > 0 && pollIntervalMs > 0 && graceMs >= 0)) {
       throw new RangeError("concurrency and pollIntervalMs must be above 0, and graceMs 0 or more");
     }
-    const config = typeof database === "string" ? { connectionString: database } : database;
     const { directUrl } = options;
-    if ([config.connectionString, directUrl].some((url) => url?.startsWith("jdbc:"))) {
-      throw new RangeError("remove jdbc: from the address: postgresql://USER@HOST:PORT/DATABASE");
-    }
-    this.ledger = newPool({ query_timeout: 30_000, ...config, max: 1 });
-    // It keeps one connection, or the first task after a pause would wait for a new session.
-    this.pool = newPool({ min: 1, ...config, max: concurrency });
-    this.direct = directUrl ? { ...config, connectionString: directUrl } : config;
+    const config = configOf(database);
+    this.direct = directUrl ? { ...config, ...configOf(directUrl) } : config;
+    this.pools = {
+      ledger: newPool({ query_timeout: 30_000, ...config, max: 1 }),
+      // It keeps one connection, or the first task after a pause would wait for a new session.
+      handlers: newPool({ min: 1, ...config, max: concurrency }),
+    };
+    this.ledger = new Ledger(this.pools.ledger, this.name);
+    this.transactions = tasks.adapter
+      ? new OrmTransactions(tasks.adapter, this.ledger)
+      : new PoolTransactions(this.pools.handlers);
   }
 
-  /** Works until the signal is aborted; without one, until SIGTERM or SIGINT. */
+  /**
+   * Works until the signal is aborted; without one, until SIGTERM or SIGINT. If the program has no
+   * listener for that signal, and still runs five seconds after the worker, the signal ends it.
+   */
   async run(signal?: AbortSignal): Promise<void> {
-    // After the first signal, a second one ends the process.
-    const unlisten = () => process.off("SIGTERM", stop).off("SIGINT", stop);
-    const stop = () => {
-      unlisten();
-      this.info(`worker ${this.name} is stopping`);
-      this.stopAt = performance.now() + this.options.graceMs;
-      this.wake();
-    };
-    if (!signal) {
-      process.on("SIGTERM", stop).on("SIGINT", stop);
-    } else if (signal.aborted) {
-      stop();
+    if (this.started) throw new Error("a worker runs only once; create another Worker");
+    if (signal && typeof signal.addEventListener !== "function") {
+      throw new TypeError(`run takes an AbortSignal, not ${shown(signal)}`);
     }
+    this.started = true;
+    const stop = () => this.stop();
+    const stopped = signal ? undefined : stopOnSignal(stop);
+    if (signal?.aborted) stop();
     signal?.addEventListener("abort", stop);
     let listener;
     try {
@@ -102,34 +118,46 @@ export class Worker {
       await this.work();
     } finally {
       listener?.stop();
-      unlisten();
       signal?.removeEventListener("abort", stop);
-      await Promise.all([this.ledger.end(), this.pool.end()]);
+      await Promise.all([this.pools.ledger.end(), this.pools.handlers.end()]).finally(stopped);
     }
   }
 
+  private stop(): void {
+    if (this.stopAt !== Infinity) return;
+    this.log.info(`worker ${this.name} is stopping`);
+    this.stopAt = performance.now() + this.options.graceMs;
+    for (const attempt of this.running) attempt.announceStop();
+    this.wake();
+  }
+
   private async declare(): Promise<void> {
-    if ((await this.call("select where to_regnamespace('escapement') is null")).length > 0) {
-      throw new Error("this database has no ledger; check its name, or run escapement migrate");
-    }
-    if ((await this.call("select where current_setting('transaction_read_only') = 'on'")).length) {
-      throw new Error("this database is read-only; connect to the primary, not to a standby");
-    }
-    const kinds = new Map<string, string[]>();
-    for (const kind of this.tasks.kinds.values()) {
-      if (!kind.handler) continue;
-      this.handlers.set(kind.name, kind.handler);
-      const { queues, note } = await kind.declare(this.ledger);
-      if (note) this.warn(`the kind ${kind.name} differs from the code: ${note}`);
-      for (const queue of queues) kinds.set(queue, [...(kinds.get(queue) ?? []), kind.name]);
-    }
-    if (kinds.size === 0) {
+    this.kinds = this.tasks.handled(this.chosen);
+    await this.ledger.requireUsable();
+    if (this.kinds.size === 0) {
       throw new Error("no kind has a handler; import the modules that call handle() first");
+    }
+    if (this.tasks.adapter) await this.ledger.requireSameLogin(this.tasks.adapter);
+    const kinds = new Map<string, string[]>();
+    for (const kind of this.kinds.values()) {
+      const { queues, note } = await kind.declare(this.pools.ledger);
+      if (note) this.log.warn(`the kind ${kind.name} differs from the code: ${note}`);
+      for (const queue of queues) kinds.set(queue, [...(kinds.get(queue) ?? []), kind.name]);
     }
     this.queues = [...kinds];
     await this.fetch(0);
-    const names = [...this.handlers.keys()].join(", ");
-    this.info(`worker ${this.name} runs ${names}`);
+    await this.reportSchedules();
+    this.log.info(`worker ${this.name} runs ${[...this.kinds.keys()].join(", ")}`);
+  }
+
+  private async reportSchedules(): Promise<void> {
+    this.schedulesAt = performance.now() + SCHEDULES_MS;
+    const { source, kinds } = this.tasks;
+    const queues = this.queues.map(([queue]) => queue);
+    const recurring = [...kinds.values()].filter((kind) => kind.recurs).map((kind) => kind.name);
+    await this.ledger
+      .reportSchedules(queues, source, [...this.kinds.keys()], recurring)
+      .catch((error) => this.logTrouble(error, "schedules"));
   }
 
   private listen(): Listener {
@@ -150,10 +178,13 @@ export class Worker {
         this.wakeUps.due();
         this.endSleep?.();
       },
-      failed: (error) => this.warn(`polls until it can listen for wake-ups: ${String(error)}`),
-      recovered: () => this.info("listens for wake-ups again"),
+      failed: (error) =>
+        this.log.warn(`polls until it can listen for wake-ups: ${String(error)}`, error),
+      recovered: () => this.log.info("listens for wake-ups again"),
       pooled: () =>
-        this.info("polls behind a pooler; for wake-ups, set directUrl to PostgreSQL's own address"),
+        this.log.info(
+          "polls behind a pooler; for wake-ups, set directUrl to PostgreSQL's own address",
+        ),
     });
   }
 
@@ -171,15 +202,16 @@ export class Worker {
 
     this.ready = [];
     const late = [...this.held];
-    for (const attempt of late) {
+    const rollbacks = late.map((attempt) => {
       attempt.failure ??= RELEASE;
-      attempt.abort("the worker is stopping");
-    }
+      return attempt.abort("the worker is stopping");
+    });
+    await Promise.race([Promise.all(rollbacks), sleep(ROLLBACK_MS, null, { ref: false })]);
     try {
       for (const attempt of late) await this.report(attempt);
       await this.fetch(0, { stop: true });
     } catch (error) {
-      this.warn(`stopped without the ledger; the leases will expire: ${String(error)}`);
+      this.log.warn(`stopped without the ledger; the leases will expire: ${String(error)}`, error);
     }
   }
 
@@ -197,7 +229,7 @@ export class Worker {
       // Leases come first: many failures must not delay the next renewal.
       if (attempt.failure && attempt.reportAt <= now && performance.now() < now + 100) {
         await this.report(attempt).catch((error) => this.logTrouble(error));
-        if (attempt.leaseUntil <= now) this.held.delete(attempt); // then a fetch ends it
+        if (attempt.leaseUntil <= now) this.forget(attempt); // then a fetch ends it
       }
     }
 
@@ -224,6 +256,7 @@ export class Worker {
     } else if (now >= this.fetchedAt + REPORT_MS) {
       await this.fetch(0);
     }
+    if (now >= this.schedulesAt) await this.reportSchedules();
     let wakeAt = Math.min(now + RETRY_MS, this.wantsTasks() ? this.fetchAt : Infinity);
     for (const attempt of this.held) {
       wakeAt = Math.min(wakeAt, attempt.failure ? attempt.reportAt : attempt.renewAt);
@@ -246,20 +279,15 @@ export class Worker {
     const rank = ([queue]: [string, string[]]) => (queue === admission?.queue ? 0 : 1);
     for (const [queue, kinds] of this.queues.toSorted((one, other) => rank(one) - rank(other))) {
       this.fetchedAt = performance.now();
-      const [name, last] =
-        queue === admission?.queue
-          ? ["internal_worker_tasks", admission.xact]
-          : ["worker_fetch", stop];
-      // Without a task, there is still one row for the setting.
-      const all = await this.call<Fetched & { limit_wait: string | null }>(
-        "select t.*, current_setting('escapement.limit_wait', true) as limit_wait" +
-          ` from (select) one left join escapement.${name}(${literal(this.name)}, ${literal(queue)},` +
-          ` ${limit - found}, array[${kinds.map(literal).join()}], ${last}) t on true`,
-      );
-      if (all[0]?.limit_wait) this.wakeUps.dueIn(Number(all[0].limit_wait));
-      const rows = all.filter((row) => row.token);
+      const { rows, lastTry, limitWaitMs } = await this.ledger.fetch({
+        ...{ queue, kinds, limit: limit - found, stop },
+        free: Math.max(0, this.options.concurrency - this.running.size - this.ready.length),
+        xact: queue === admission?.queue ? admission.xact : undefined,
+      });
+      if (limitWaitMs) this.wakeUps.dueIn(limitWaitMs);
+      if (lastTry) [this.prefetch, this.finished, this.measuredAt] = [0, 0, performance.now()];
       for (const row of rows) {
-        const attempt = new Attempt(row, this.fetchedAt);
+        const attempt = new Attempt(row, this.fetchedAt, this.log);
         this.held.add(attempt);
         this.ready.push(attempt);
       }
@@ -272,10 +300,10 @@ export class Worker {
   private startHandlers(): void {
     while (this.running.size < this.options.concurrency && this.stopAt === Infinity) {
       const attempt = this.ready.shift();
-      const handler = attempt && this.handlers.get(attempt.row.kind);
-      if (!handler) return;
+      const kind = attempt && this.kinds.get(attempt.row.kind);
+      if (!kind) return;
       this.running.add(attempt);
-      void attempt.run(handler, this.pool).then((failure) => {
+      void attempt.run(kind, this.tasks.interceptors, this.transactions).then((failure) => {
         this.running.delete(attempt);
         this.finished++;
         attempt.failure ??= failure;
@@ -283,11 +311,9 @@ export class Worker {
           this.held.delete(attempt);
         } else {
           this.held.add(attempt);
-          if (attempt.aborted) {
-            this.info(`${attempt.name} was stopped, and its writes are rolled back`);
-          } else if (failure.error) {
-            this.warn(`${attempt.name} failed: ${failure.error}`);
-          }
+          attempt.unlogged = failure;
+          // Only the ledger knows whether a commit without an answer has failed.
+          if (attempt.stage !== "finish") attempt.logFailure();
         }
         this.startHandlers();
         if (failure || this.wantsTasks() || this.stopAt !== Infinity) this.wake();
@@ -298,22 +324,18 @@ export class Worker {
   private async renew(attempts: Attempt[]): Promise<void> {
     if (attempts.length === 0) return;
     const askedAt = performance.now();
-    const tokens = attempts.map((attempt) => literal(attempt.row.token)).join();
-    const rows = await this.call<{ state: string; lease_seconds: number }>(
-      `select state, lease_seconds from unnest(array[${tokens}]) with ordinality t(token, n),` +
-        " escapement.worker_heartbeat(token) order by n",
-    );
+    const rows = await this.ledger.renew(attempts.map((attempt) => attempt.row.token));
     attempts.forEach((attempt, i) => {
       attempt.renewed(askedAt, rows[i]?.lease_seconds ?? 0);
       if (rows[i]?.state === "LOST") this.lose(attempt);
-      if (rows[i]?.state === "CANCELLED") attempt.abort("the task is cancelled");
+      if (rows[i]?.state === "CANCELLED") void attempt.abort("the task is cancelled");
     });
   }
 
   /** The handler may never return, so it frees its share of the concurrency. */
   private lose(attempt: Attempt): void {
     attempt.renewAt = Infinity;
-    attempt.abort("the task's lease has expired");
+    void attempt.abort("the task's lease has expired");
     if (this.running.delete(attempt)) {
       const seconds = attempt.row.timeout_seconds;
       // The worker's own estimate of a lease ends a little early.
@@ -321,7 +343,7 @@ export class Worker {
         attempt.failure = {
           error: `the handler has exceeded its timeout of ${seconds} s; raise the kind's option timeoutMs`,
         };
-        this.warn(`${attempt.name} failed: ${attempt.failure.error}`);
+        this.log.warn(`${attempt.name} failed: ${attempt.failure.error}`);
       } else {
         this.held.delete(attempt);
       }
@@ -330,24 +352,15 @@ export class Worker {
   }
 
   private async report(attempt: Attempt): Promise<void> {
-    const { error, snoozeMs, permanent } = attempt.failure ?? {};
     attempt.reportAt = performance.now() + RETRY_MS;
-    try {
-      await this.call(
-        `set local lock_timeout = '50ms'; select escapement.worker_fail(${literal(attempt.row.token)},` +
-          ` ${literal(error)}, ${literal(interval(snoozeMs))}, ${!permanent})`,
-      );
-      this.held.delete(attempt);
-    } catch (thrown) {
-      // A transaction that cancels the task can keep it locked.
-      if (!(thrown instanceof pg.DatabaseError && thrown.code === "55P03")) throw thrown;
-    }
+    const state = await this.ledger.fail(attempt.row.token, attempt.failure ?? {});
+    if (state === "DONE") attempt.unlogged = undefined;
+    if (state) this.forget(attempt);
   }
 
-  /** A whole transaction in one message, so that a frozen process holds no locks. */
-  private async call<Row>(sql: string): Promise<Row[]> {
-    const all = await this.ledger.query(`set transaction isolation level read committed; ${sql}`);
-    return (all as unknown as { rows: Row[] }[]).at(-1)?.rows ?? [];
+  private forget(attempt: Attempt): void {
+    this.held.delete(attempt);
+    attempt.logFailure();
   }
 
   private async sleepUntil(wakeAt: number): Promise<void> {
@@ -371,32 +384,8 @@ export class Worker {
     this.endSleep?.();
   }
 
-  private logTrouble(error: unknown): void {
-    if (performance.now() >= this.quietUntil) {
-      this.warn(`a call of the ledger failed, and is repeated: ${String(error)}`);
-      this.quietUntil = performance.now() + QUIET_MS;
-    }
+  private logTrouble(error: unknown, topic = "ledger"): void {
+    const message = `a call of the ledger failed, and is repeated: ${String(error)}`;
+    this.log.warnRarely(`${this.name} ${topic}`, QUIET_MS, message, error);
   }
-
-  private info(message: string): void {
-    this.options.logger.info(`escapement: ${message}`);
-  }
-
-  private warn(message: string): void {
-    this.options.logger.warn(`escapement: ${message}`);
-  }
-}
-
-function newPool(config: pg.PoolConfig): pg.Pool {
-  const pool = new pg.Pool({
-    fallback_application_name: "escapement-worker",
-    connectionTimeoutMillis: 10_000,
-    keepAlive: true,
-    keepAliveInitialDelayMillis: 10_000,
-    ...config,
-  });
-  // Without listeners, a lost connection would end the process. Its next query fails instead.
-  return pool
-    .on("error", () => undefined)
-    .on("connect", (client) => client.on("error", () => undefined));
 }
