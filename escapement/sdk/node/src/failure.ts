@@ -79,8 +79,9 @@ export function describe(thrown: unknown): string {
     const share = Math.floor(MAX_TEXT / all.length);
     const texts = all.map((one) => details(one, share));
     if (all.length > 1) {
-      const chain = causes(thrown);
-      const root = firstLine(headline(chain.length > 1 ? chain.at(-1) : all[1]));
+      const last = causes(thrown).at(-1) as Thrown;
+      const member: unknown = Array.isArray(last.errors) ? last.errors[0] : undefined;
+      const root = firstLine(headline(member ?? last));
       texts[0] = texts[0]!.replace(/.*/, (line) => `${firstLine(line)} (caused by ${root})`);
     }
     // PostgreSQL's text has no NUL.
