@@ -8,6 +8,10 @@ export default defineConfig(
   js.configs.recommended,
   { languageOptions: { globals: globals.node } },
   {
+    files: ["test/stacks/commonjs/*.js"],
+    languageOptions: { sourceType: "commonjs", globals: globals.jest },
+  },
+  {
     files: ["src/**/*.ts"],
     extends: [typescript.configs.recommendedTypeChecked],
     languageOptions: { parserOptions: { projectService: true } },

@@ -1,12 +1,15 @@
 // Prints the public API of the package in a project. A compatible change keeps every line.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 
-const index = join(process.argv[2], "node_modules/escapement/dist/index.d.ts");
-const program = ts.createProgram([index], { strict: true, noLib: true, types: [] });
+const entries = ["index", "testing"]
+  .map((name) => join(process.argv[2], `node_modules/escapement/dist/${name}.d.ts`))
+  .filter(existsSync);
+const program = ts.createProgram(entries, { strict: true, noLib: true, types: [] });
 const checker = program.getTypeChecker();
-const module = checker.getSymbolAtLocation(program.getSourceFile(index));
-const madeByUsers = /(Options|Logger|Queryable)$/;
+const modules = entries.map((file) => checker.getSymbolAtLocation(program.getSourceFile(file)));
+const madeByUsers = /(Options|Logger|Queryable|Adapter)$/;
 
 function parameters(name, signature) {
   signature.parameters.forEach((_, position) => console.log(`${name} takes argument ${position}`));
@@ -14,13 +17,16 @@ function parameters(name, signature) {
   console.log(`${name} requires ${required.length} arguments`);
 }
 
-for (const exported of checker.getExportsOfModule(module)) {
+for (const exported of modules.flatMap((module) => checker.getExportsOfModule(module))) {
   const { name } = exported;
   console.log(name);
   if (!exported.declarations.some(ts.isTypeOnlyExportDeclaration)) {
     console.log(`${name} is a value`);
   }
-  for (const declaration of checker.getAliasedSymbol(exported).declarations) {
+  const isAlias = exported.flags & ts.SymbolFlags.Alias;
+  for (const declaration of (isAlias ? checker.getAliasedSymbol(exported) : exported)
+    .declarations) {
+    if (declaration.parameters) parameters(name, declaration);
     for (const choice of declaration.type?.types ?? []) {
       console.log(`${name} may be ${choice.getText()}`);
     }

@@ -1,4 +1,3 @@
-/* global afterAll, beforeEach, expect, jest, test */
 // For Jest, in whose sandbox Node's own objects and errors are of another realm.
 const { readFile } = require("node:fs/promises");
 const { Tasks } = require("escapement");

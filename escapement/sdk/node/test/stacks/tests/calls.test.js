@@ -145,7 +145,7 @@ test("list filters, and goes on page by page", async () => {
   await tasks.scheduleAll(pool, requests);
   await job.cancel(pool, 3);
   const pages = [];
-  for (let after; after !== null; ) {
+  for (let after; after !== null;) {
     const page = await tasks.list(pool, { kind: job, states: ["SCHEDULED"], limit: 3, after });
     pages.push(page.tasks.map((task) => task.id));
     after = page.next;

@@ -44,7 +44,10 @@ test("a large integer from another language arrives exactly, and can be passed o
   const job = app.kind().handle((task) => task.data);
   await startWorker(app, db.url);
   await db.pool.query("select escapement.enqueue('/shop', $1 || '/1', $1, $2, 'default')", [
-    ...[job.name, '{"id": 9007199254740993, "safe": 9007199254740991, "ratio": 0.1234567890123456}'],
+    ...[
+      job.name,
+      '{"id": 9007199254740993, "safe": 9007199254740991, "ratio": 0.1234567890123456}',
+    ],
   ]);
   const { result } = await db.reaches(job, 1, "DONE");
   expect(result).toEqual({ id: 9007199254740993n, safe: 2 ** 53 - 1, ratio: 0.1234567890123456 });
