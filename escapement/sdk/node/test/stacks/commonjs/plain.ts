@@ -22,9 +22,17 @@ export function register<Data, Result>(handler: Handler<Data, Result>): Kind<Dat
   return tasks.kind<Data, Result>("generic").handle(handler);
 }
 
+export function wrap<Data extends object>(handler: Handler<{ value: Data }, void>) {
+  return tasks.kind<{ value: Data }, void>("wrapped").handle(handler);
+}
+
+type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
+export const json: Kind<Json, Json> = tasks.kind<Json, Json>("json");
+
 const dated = tasks.kind<{ when: Date }, Date>("dated", options);
 void dated.schedule(pool, { when: new Date() });
 dated.handle((task) => new Date(task.data.when));
+export const all: Kind<any, any>[] = [order, dated];
 void new Worker(tasks, "", { kinds: [order, dated, "generic"] });
 
 // @ts-expect-error: a Date arrives as a string

@@ -201,6 +201,27 @@ test("a commit whose failure Prisma hides is not taken for done", async () => {
   expect(await db.notes()).toEqual(["2"]);
 });
 
+test("a call of Prisma with several statements does not go on after the rollback", async () => {
+  const blocker = await db.admin.connect();
+  onTestFinished(() => blocker.release(true));
+  await blocker.query("begin; lock table note");
+  const thrown = Promise.withResolvers();
+  let call;
+  const job = await start(applicationOf(PRISMA_7), { maxAttempts: 1 }, async (_, tx) => {
+    // It selects, and then inserts.
+    const upsert = tx.note.upsert({ where: { id: -1 }, create: { text: "late" }, update: {} });
+    call = Promise.allSettled([upsert]);
+    await until(async () => (await sessions(`${IN_ATTEMPT} and wait_event = 'relation'`)).length);
+    setImmediate(thrown.resolve);
+    throw new Error("meanwhile");
+  });
+  await thrown.promise;
+  await blocker.query("commit");
+  await db.reaches(job, 1, "QUARANTINED");
+  expect(await call).toMatchObject([{ status: "rejected" }]);
+  expect(await db.notes()).toEqual([]);
+});
+
 test("a handler that exceeds its timeout frees the ORM's connection", async () => {
   const app = applicationOf(PRISMA_7, db.url, 1);
   const job = await start(app, { leaseMs: 2000, timeoutMs: 2000 }, async (task, tx) => {
