@@ -47,7 +47,12 @@ export async function createDatabase({ ledger = true } = {}) {
   const pool = newPool(url);
   const column = async (text, values) =>
     (await admin.query({ text, values, rowMode: "array" })).rows.map(([value]) => value);
-  const admit = () => admin.query("select escapement.decide_enqueued(null, false, 256)");
+  // It repeats, as a server does: a woken worker may lock a request, and then leave it to ingest.
+  const admit = () =>
+    until(async () => {
+      await admin.query("select escapement.decide_enqueued(null, false, 256)");
+      return (await column("select id from escapement.enqueued limit 1")).length === 0;
+    });
   return {
     ...{ name, url, pool, admin, column, admit },
     close: () => Promise.all([pool.end(), admin.end()]),
