@@ -25,6 +25,11 @@ updates:
       tools:
         dependency-type: development
 
+  - package-ecosystem: npm
+    directory: /escapement/sdk/node/test/stacks
+    schedule:
+      interval: weekly
+
   - package-ecosystem: pip
     directory: /escapement/sdk/python
     schedule:
