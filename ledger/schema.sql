@@ -5129,7 +5129,7 @@ function escapement.internal_declare(p_source text, p_name text, p_options json,
   returns record
   language plpgsql, volatile, parallel unsafe, security definer
   set search_path=escapement, pg_temp
-  body 944f7a77888e5ec20df7da1bc501acb4
+  body 1a098c9783564e8171a77d9ab151ca51
 grant execute to escapement_app
 grant execute to escapement_dispatcher
 comment Declares a kind with the libraries' options, which have the names of Python's. With p_handled, the

@@ -12,11 +12,20 @@ export interface Change {
 
 const LONG_NUMBER = /\d{16}/;
 
-/** An integer beyond 2^53 becomes a bigint. */
+/** Whether a number has exactly this integer's value, and is printed with its digits. */
+function fitsNumber(digits: string): boolean {
+  const number = Number(digits);
+  return String(number) === digits && BigInt(number) === BigInt(digits);
+}
+
+/** An integer that a number can't hold becomes a bigint. */
 export function parse(text: string): unknown {
   if (!LONG_NUMBER.test(text)) return JSON.parse(text);
   return JSON.parse(text, (_, value: unknown, context?: { source?: string }) =>
-    typeof value === "number" && !Number.isSafeInteger(value) && /^-?\d+$/.test(context!.source!)
+    typeof value === "number" &&
+    !Number.isSafeInteger(value) &&
+    /^-?\d+$/.test(context!.source!) &&
+    !fitsNumber(context!.source!)
       ? BigInt(context!.source!)
       : value,
   );
@@ -35,7 +44,7 @@ export function stringify(
     if (change) changed({ ...change, what: `${path()} is ${change.what}` }, value);
     if (typeof value === "bigint") return rawJSON(String(value));
     // With an exponent, a large number stays a number.
-    if (Number.isInteger(value) && !Number.isSafeInteger(value)) {
+    if (Number.isInteger(value) && !Number.isSafeInteger(value) && !fitsNumber(String(value))) {
       return rawJSON((value as number).toExponential());
     }
     if (changed && isObject(value)) paths.set(value, path());
@@ -48,11 +57,13 @@ function changeOf(value: unknown, written: unknown, inArray: boolean): Change | 
   const loss = (what: string) => ({ what, isLoss: true });
   switch (typeof value) {
     case "undefined":
-      return inArray ? loss("undefined") : undefined;
+      return inArray ? { what: "undefined", isLoss: false } : undefined;
     case "number":
       return Number.isFinite(value) ? undefined : loss(String(value));
     case "bigint":
-      return Number.isSafeInteger(Number(value)) ? loss("a bigint below 2^53") : undefined;
+      if (typeof written !== "bigint") return { what: "a bigint with toJSON", isLoss: false };
+      if (Number.isSafeInteger(Number(value))) return loss("a bigint below 2^53");
+      return fitsNumber(String(value)) ? { what: "a round bigint", isLoss: false } : undefined;
     case "function":
     case "symbol":
       return loss(`a ${typeof value}`);

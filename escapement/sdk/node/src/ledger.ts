@@ -111,6 +111,12 @@ export class Ledger implements Observer {
     );
   }
 
+  async disconnect(token: string): Promise<void> {
+    await this.call(
+      `select pg_terminate_backend(pid) from pg_stat_activity where application_name = ${literal(token)}`,
+    );
+  }
+
   async hasCommitted(xact: string): Promise<boolean> {
     const rows = await this.call(`select where pg_xact_status(${literal(xact)}) = 'committed'`);
     return rows.length > 0;

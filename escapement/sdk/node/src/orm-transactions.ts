@@ -4,11 +4,14 @@ import { handled, ignore } from "./loan.js";
 import { selectOne, sql } from "./sql.js";
 
 const MAX_BEGIN_MS = 10_000; // then the task is postponed, before the wait uses up its timeout
+const ROLLBACK_MS = 1000; // then the session is ended; an open cursor keeps a rollback waiting
 
 /** What needs another connection than the attempt's. */
 export interface Observer {
   /** Cancels the statement that an attempt's transaction runs, if there is one. */
   interrupt(token: string): Promise<void>;
+  /** Ends the session of an attempt's transaction, if that is still open. */
+  disconnect(token: string): Promise<void>;
   hasCommitted(xact: string): Promise<boolean>;
 }
 
@@ -50,7 +53,11 @@ export class OrmTransactions implements Transactions {
     attempt.rollBack = async (reason) => {
       begun.reject(reason);
       aborted.reject(reason);
-      if (inside) await transacting.catch(ignore);
+      if (!inside) return;
+      const end = () => void this.observer.disconnect(attempt.row.token).catch(ignore);
+      const timer = setTimeout(end, ROLLBACK_MS);
+      await transacting.catch(ignore);
+      clearTimeout(timer);
     };
 
     const ms = Math.min(MAX_BEGIN_MS, (attempt.row.timeout_seconds * 1000) / 3);
@@ -77,7 +84,11 @@ export class OrmTransactions implements Transactions {
         set_config('application_name', ${token}, true) as name,
         set_config('idle_in_transaction_session_timeout', ${`${timeout_seconds}s`}, true) as idle`,
     );
-    if (!writable) throw new Error("the ORM's connection is read-only; connect to the primary");
+    if (!writable) {
+      // Otherwise the pool would keep it, and no connection would reach the new primary.
+      await selectOne(db, sql`select pg_terminate_backend(pg_backend_pid())`).catch(ignore);
+      throw new Error("the ORM's connection is read-only; connect to the primary");
+    }
     let result;
     try {
       result = await work();

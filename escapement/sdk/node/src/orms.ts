@@ -1,4 +1,5 @@
 // The adapters of the ORMs that are built in. They recognise an ORM by its methods, and import none.
+import type { EventEmitter } from "node:events";
 import type pg from "pg";
 import type { Adapter, Database, Queryable } from "./adapter.js";
 import { shown } from "./arguments.js";
@@ -57,8 +58,7 @@ function knex(db: Knex): Adapter<Knex> {
 
 interface Drizzle {
   execute(query: object): Promise<Rows | unknown[]>;
-  transaction: Transact<Drizzle, { isolationLevel: string }>;
-  session: { client?: object };
+  session: { client?: object; transaction: Transact<Drizzle, { isolationLevel: string }> };
 }
 
 function drizzle(db: Drizzle): Adapter<Drizzle> {
@@ -71,34 +71,48 @@ function drizzle(db: Drizzle): Adapter<Drizzle> {
       }
     },
     async transact(work) {
-      if ((db.session.client as Partial<pg.Pool> | undefined)?.totalCount === undefined) {
+      const pool = db.session.client as pg.Pool | undefined;
+      if (pool?.totalCount === undefined) {
         throw new TypeError("handlers need drizzle-orm/node-postgres with a URL or a pool");
       }
-      await db.transaction((tx) => lendDrizzle(tx, () => work(tx, drizzle(tx))), {
-        isolationLevel: "read committed",
-      });
+      // Drizzle would never release a connection that is lost at its "begin".
+      const client = await surviving(pool).connect();
+      try {
+        await onDrizzleClient(db, surviving(client), (tx) => work(tx, drizzle(tx)));
+      } finally {
+        client.release();
+      }
     },
   };
 }
 
+/** Without a listener, a lost connection would end the process. Its next query fails instead. */
+function surviving<T extends EventEmitter>(emitter: T): T {
+  return emitter.listeners("error").includes(ignore) ? emitter : emitter.on("error", ignore);
+}
+
 /** Drizzle's transaction would still send statements when its connection is back in the pool. */
-async function lendDrizzle({ session }: Drizzle, work: () => Promise<void>): Promise<void> {
-  const client = session.client as pg.PoolClient;
-  // Without a listener, a lost connection would end the process.
-  if (!client.listeners("error").includes(ignore)) client.on("error", ignore);
+async function onDrizzleClient(
+  db: Drizzle,
+  client: pg.PoolClient,
+  work: (tx: Drizzle) => Promise<void>,
+): Promise<void> {
   const loan = new Loan(client);
-  session.client = loan.client;
+  const session = Object.create(db.session) as Drizzle["session"];
+  const outsideOfWork = {
+    query: (query: pg.QueryConfig, values: unknown[]) =>
+      (/^(begin|commit$|rollback$)/.test(query.text) ? client : loan.client).query(query, values),
+  };
+  const lend = (tx: Drizzle) => {
+    session.client = loan.client;
+    return loan.during(() => work(tx)).finally(() => (session.client = outsideOfWork));
+  };
+  session.client = outsideOfWork;
   try {
-    await loan.during(work);
+    await session.transaction(lend, { isolationLevel: "read committed" });
   } finally {
-    session.client = {
-      query: (query: pg.QueryConfig, values: unknown[]) =>
-        (/^(commit|rollback)$/.test(query.text) ? client : loan.client).query(query, values),
-      release() {
-        session.client = loan.client;
-        client.release();
-      },
-    };
+    loan.end();
+    session.client = loan.client;
   }
 }
 
@@ -138,7 +152,8 @@ function prisma7(db: Prisma7): Adapter<Prisma7> {
           await work(tx, prisma7(tx));
         } catch (error) {
           // A call with several statements would go on after the rollback, and commit the others.
-          await tx.$queryRawUnsafe("set transaction read only").catch(ignore);
+          // In an aborted transaction, its next statement fails.
+          await tx.$queryRawUnsafe("select 'the attempt is rolled back'::int").catch(ignore);
           throw error;
         }
       }, options),

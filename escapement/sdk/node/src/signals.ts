@@ -1,7 +1,11 @@
+import { constants } from "node:os";
+
 // A listener replaces Node's default, which ends the process. That must still happen, only later.
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
-const LINGER_MS = 5000; // for the program's own code after the last worker has stopped
+// For the program's own code after the last worker has stopped, with and without a server.
+const SERVER_MS = 5000;
+const LINGER_MS = 60_000;
 
 const stops = new Set<() => void>();
 let unanswered: NodeJS.Signals | undefined;
@@ -18,12 +22,31 @@ export function stopOnSignal(stop: () => void): () => void {
     unlisten();
     const signal = unanswered;
     unanswered = undefined;
-    if (signal) setTimeout(() => process.kill(process.pid, signal), LINGER_MS).unref();
+    if (!signal) return;
+    const serves = () => process.getActiveResourcesInfo().includes("TCPServerWrap");
+    setTimeout(() => serves() && raise(signal), SERVER_MS).unref();
+    setTimeout(raise, LINGER_MS, signal).unref();
   };
 }
 
+function raise(signal: NodeJS.Signals): void {
+  process.kill(process.pid, signal);
+  // The first process of a container ignores a signal for which it has no listener.
+  const exit = () => ownListeners(signal) > 0 || process.exit(128 + constants.signals[signal]);
+  setTimeout(exit, 1000).unref();
+}
+
+/** The package signal-exit, which many others use, listens too, but leaves the decision to others. */
+function ownListeners(signal: NodeJS.Signals): number {
+  const emitters = [
+    Reflect.get(process, "__signal_exit_emitter__"),
+    Reflect.get(globalThis, Symbol.for("signal-exit emitter")),
+  ] as ({ count?: number } | undefined)[];
+  return emitters.reduce((left, one) => left - (one?.count ?? 0), process.listenerCount(signal));
+}
+
 function received(signal: NodeJS.Signals): void {
-  if (process.listenerCount(signal) === 1) unanswered = signal;
+  if (ownListeners(signal) <= 1) unanswered = signal;
   // A second signal ends the process. Some libraries end it now if theirs is the only listener.
   process.nextTick(unlisten);
   for (const stop of stops) stop();

@@ -37,6 +37,7 @@ export async function transactionsOn(db: Database, wantsOrm: boolean): Promise<T
   const adapter = orm && !nested ? orm : byStatements(db, nested ? SAVEPOINT : TRANSACTION);
   return new OrmTransactions(adapter, {
     interrupt: () => Promise.resolve(), // nothing aborts an attempt here
+    disconnect: () => Promise.resolve(),
     async hasCommitted(xact) {
       const query = sql`select pg_xact_status(${xact}::xid8) as status`;
       return nested || (await selectOne<{ status: string }>(on, query)).status === "committed";

@@ -99,7 +99,7 @@ export class Worker {
 
   /**
    * Works until the signal is aborted; without one, until SIGTERM or SIGINT. If the program has no
-   * listener for that signal, and still runs five seconds after the worker, the signal ends it.
+   * listener for that signal, and its server outlives the worker by five seconds, the signal ends it.
    */
   async run(signal?: AbortSignal): Promise<void> {
     if (this.started) throw new Error("a worker runs only once; create another Worker");

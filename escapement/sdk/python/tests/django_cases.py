@@ -3,7 +3,8 @@
 from datetime import timedelta
 
 from asgiref.sync import async_to_sync
-from django.db import connection
+from django.contrib.auth.models import Permission
+from django.db import IntegrityError, close_old_connections, connection, transaction
 from django.tasks import default_task_backend, task
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued, task_finished, task_started
@@ -26,6 +27,17 @@ def add(context, one, other=0):
 async def create_then_fail(order):
     await Invoice.objects.acreate(order=order)
     raise KeyError(order)
+
+
+@task
+def break_a_deferred_constraint():
+    Permission.objects.create(content_type_id=987654)
+
+
+@task
+def create_after_commit():
+    close_old_connections()
+    transaction.on_commit(lambda: Invoice.objects.create(order=1))
 
 
 def no_task():
@@ -65,6 +77,17 @@ class BackendTest(TestCase):
         self.assertIs(result.errors[0].exception_class, KeyError)
         self.assertEqual(sent, ["READY", "RUNNING", "RUNNING", "RUNNING", "FAILED"])
         self.assertFalse(Invoice.objects.exists())
+
+    def test_a_deferred_constraint_fails_the_attempt(self):
+        break_a_deferred_constraint.enqueue()
+        self.assertEqual([type(one) for one in advance(tasks, connection)], [IntegrityError])
+
+    def test_hooks_run_once_after_an_attempt(self):
+        create_after_commit.enqueue()
+        with self.captureOnCommitCallbacks(execute=True):
+            self.assertEqual(advance(tasks, connection), [])
+            self.assertEqual(Invoice.objects.count(), 1)
+        self.assertEqual(Invoice.objects.count(), 1)
 
     def test_unknown_results_and_priorities_are_refused(self):
         for id in ("", "\0", "0" * 36):

@@ -7,14 +7,15 @@ import socket
 import threading
 from contextlib import asynccontextmanager
 
+import anyio
 import httpx
 import psycopg
 import pytest
 from conftest import block, until
-from sqlalchemy import text
+from sqlalchemy import event, text
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 
-from escapement import Worker
+from escapement import Snooze, Worker
 
 DRIVERS = pytest.mark.parametrize("driver", ["psycopg", "asyncpg"])
 
@@ -115,7 +116,7 @@ def test_a_lease_is_renewed_while_the_event_loop_is_blocked(ledger, db, tasks):
 
 
 def test_handlers_run_on_the_loop_that_enters_the_worker_and_share_no_context(ledger, db, tasks):
-    job, plain = tasks.kind("job"), tasks.kind("plain")
+    job = tasks.kind("job")
     variable = contextvars.ContextVar("variable")
     loops = []
 
@@ -131,7 +132,6 @@ def test_handlers_run_on_the_loop_that_enters_the_worker_and_share_no_context(le
         variable.set("of a handler")
         return before
 
-    plain.handler(lambda task, connection: None)
     worker = Worker(tasks, ledger.url, concurrency=1, poll_interval=0.02)  # before any loop
 
     async def main():
@@ -142,12 +142,12 @@ def test_handlers_run_on_the_loop_that_enters_the_worker_and_share_no_context(le
             for id in (1, 2):
                 await job.schedule(c, 0, id=id)
                 assert await job.wait(c, id, 120) == "of the lifespan"
-            await plain.schedule(c, 0, id=1)
-            await asyncio.to_thread(until, lambda: plain.find(db, 1).failure)
         assert loops == [asyncio.get_running_loop()] * 2
 
     asyncio.run(main())
-    assert "is asynchronous, so the handler needs `async`" in plain.find(db, 1).failure
+    tasks.kind("plain").handler(lambda task, connection: None)
+    with pytest.raises(TypeError, match="so plain needs an `async` handler"):
+        Worker(tasks, ledger.url).run()
 
 
 def test_one_worker_runs_both_styles_within_its_concurrency(ledger, db, tasks):
@@ -240,10 +240,14 @@ def test_failures_within_asyncio_use_tries_and_late_queries_write_nothing(ledger
                 group.create_task(fail())
         elif task.attempt == 4:
             raise asyncio.CancelledError
+        elif task.attempt == 5:  # a watchdog of its own
+            asyncio.current_task().cancel()
+        elif task.attempt == 6:
+            raise ExceptionGroup("", [Snooze(0), OSError()])
         await connection.execute("insert into note values ('once')")
 
     beside(tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120)), concurrency=1)
-    assert ledger.outcomes() == ["FAILED"] * 4 + ["COMPLETED"]
+    assert ledger.outcomes() == ["FAILED"] * 6 + ["COMPLETED"]
     assert "(caused by OSError: no stock)" in ledger.failures()[2]
     assert late == ["the attempt has ended; await each of its queries"]
     assert ledger.notes() == ["once"]
@@ -261,3 +265,88 @@ def test_a_start_that_fails_raises_in_the_lifespan(ledger, empty, tasks):
         asyncio.run(enter(empty))
     with pytest.raises(TypeError, match="needs an asynchronous `transaction`"):
         asyncio.run(enter(ledger.url, transaction=threading.Lock))
+
+
+def test_a_blocked_loop_costs_no_try_of_tasks_that_wait_for_it(ledger, db, tasks):
+    blocker, mail = tasks.kind("blocker"), tasks.kind("mail", max_attempts=1, timeout=3)
+
+    @mail.handler
+    async def send(task, connection): ...
+
+    @blocker.handler
+    async def block_loop(task, connection):
+        tasks.schedule_all(db, [mail.request(n) for n in range(5)])
+        until(lambda: len(ledger.outcomes()) >= 2)
+
+    def steps():
+        blocker.schedule(db, 0)
+        ledger.await_tasks("DONE", 6)
+
+    beside(tasks, ledger, steps, concurrency=3)
+    assert set(ledger.outcomes()) == {"RELEASED", "COMPLETED"}
+
+
+@DRIVERS
+def test_the_commit_of_a_session_may_wait_for_a_blocked_loop(driver, ledger, db, tasks):
+    job, limits = tasks.kind("job", timeout=300), []
+
+    @job.handler
+    async def run(task, session):
+        @event.listens_for(session.sync_session, "before_commit")
+        def note_limit(own):
+            limits.append(own.scalar(text("show idle_in_transaction_session_timeout")))
+
+    beside_sessions(
+        driver, tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120))
+    )
+    assert limits == ["5min"]
+
+
+def test_a_cancelled_scope_lets_a_commit_end(ledger, db, tasks):
+    job = tasks.kind("job", max_attempts=1)
+    reports = """select 1 from pg_stat_activity
+        where datname = current_database() and query ~ 'r_fail\\(.e'"""
+
+    @job.handler
+    async def run(task, connection): ...
+
+    async def main():
+        @asynccontextmanager
+        async def transaction():
+            async with await psycopg.AsyncConnection.connect(ledger.url) as connection:
+                yield connection
+                scope.cancel()
+                await asyncio.to_thread(until, lambda: ledger.column(reports))
+                await connection.rollback()
+
+        with anyio.CancelScope() as scope:
+            async with Worker(tasks, ledger.url, poll_interval=0.02, transaction=transaction):
+                job.schedule(db, 1)
+                await asyncio.Future()
+        assert ledger.column("select state || ' ' || tries_left from escapement.task") == [
+            "SCHEDULED 1"
+        ]
+
+    asyncio.run(main())
+
+
+def test_a_heartbeat_after_the_commit_interrupts_no_interceptor(ledger, db, tasks):
+    job, ended = tasks.kind("job", lease=3), []
+
+    @job.handler
+    async def run(task, connection): ...
+
+    async def main():
+        @tasks.interceptor
+        @asynccontextmanager
+        async def afterwards(task):
+            yield
+            await asyncio.to_thread(until, lambda: not worker._fetcher.handlers.held())
+            ended.append(task.attempt)
+
+        async with Worker(tasks, ledger.url, poll_interval=0.02) as worker:
+            job.schedule(db, 1)
+            await asyncio.to_thread(until, lambda: ended)
+
+    asyncio.run(main())
+    assert ended == [1]

@@ -23,6 +23,7 @@ STYLES = [
     "AsyncSession+psycopg",
     "AsyncConnection+psycopg",
     "asyncpg",
+    "pool of asyncpg",
     "AsyncSession+asyncpg",
     "AsyncConnection+asyncpg",
 ]
@@ -41,6 +42,15 @@ async def transaction(style, url):
         with sessionmaker(engine).begin() as session:
             yield session
         engine.dispose()
+    elif style == "pool of asyncpg":
+        import asyncpg
+
+        async with (
+            asyncpg.create_pool(url, min_size=1) as pool,
+            pool.acquire() as connection,
+            connection.transaction(),
+        ):
+            yield connection
     elif style == "asyncpg":
         import asyncpg
 
@@ -131,6 +141,43 @@ def test_a_producer_leaves_the_options_of_an_existing_kind_alone(ledger, db, tas
     assert declared() == ["own 1 ORDERED 1 1"]
 
 
+def test_a_declaration_says_what_differs_and_keeps_a_schedule_from_sql(ledger, db, tasks, caplog):
+    def schedules():
+        return ledger.column(
+            "select concat_ws(' ', name, overlap, missed, paused_at)"
+            " from escapement.schedule order by 1"
+        )
+
+    producer = Tasks("shop")
+    for name in ("late", "from-sql", "overridden"):
+        producer.kind(name).declare(db)
+    producer._kinds["late"].schedule(db, 1, key=1, delay=3600)
+    ledger.await_tasks("SCHEDULED")
+    db.execute("select escapement.declare_schedule('/shop', 'from-sql', p_cron => '0 2 1 1 *')")
+    db.execute(
+        "select escapement.define_schedule('/shop', 'overridden', 'overridden',"
+        " p_cron => '0 2 1 1 *')"
+    )
+    for kind in (
+        tasks.kind("late", key="ORDERED"),
+        tasks.kind("from-sql"),
+        tasks.kind("overridden", cron="0 3 1 1 *"),
+        tasks.kind("own", cron="0 3 1 1 *", overlap="ALLOW", missed="ALL"),
+    ):
+        kind.handler(lambda task, connection: None)
+    with working(tasks, ledger.url):
+        assert schedules() == ["from-sql SKIP LATEST", "overridden SKIP LATEST", "own ALLOW ALL"]
+    assert "late differs from the code: its waiting tasks keep their earlier" in caplog.text
+    assert "overridden differs from the code: define_schedule() has set" in caplog.text
+
+    later = Tasks("shop")
+    later.kind("own").handler(lambda task, connection: None)
+    later._kinds["own"].declare(db)
+    assert ledger.column("select name from escapement.schedule where paused_at is not null") == [
+        "own"
+    ]
+
+
 def test_a_conflict_in_a_bulk_call_schedules_nothing(db, tasks):
     job, other = tasks.kind("job"), tasks.kind("other")
     job.declare(db), other.declare(db)
@@ -145,10 +192,14 @@ def test_a_conflict_in_a_bulk_call_schedules_nothing(db, tasks):
         tasks.schedule_all(db, [{"data": 1}])
 
 
-def test_a_list_has_pages_and_filters(db, tasks):
+def test_a_list_has_pages_and_filters(ledger, db, tasks):
     job, other = tasks.kind("job"), tasks.kind("other")
     job.declare(db), other.declare(db)
-    tasks.schedule_all(db, [kind.request(n, id=n) for kind in (job, other) for n in range(3)])
+    trace = f"00-{'1' * 32}-{'2' * 16}-01"
+    requests = [kind.request(n, id=n) for kind in (job, other) for n in range(3)]
+    tasks.schedule_all(db, requests, traceparent=trace)
+    ledger.await_tasks("SCHEDULED", 6)
+    assert ledger.column("select distinct traceparent from escapement.intent") == [trace]
     other.cancel(db, 1)
     first = tasks.list(db, limit=4)
     last = tasks.list(db, limit=4, after=first.next)

@@ -1,5 +1,6 @@
 """A project as `startproject` makes it, with the guide's settings and tasks."""
 
+import re
 import shutil
 
 import pytest
@@ -23,13 +24,33 @@ def send_invoice(order):
 """
 # Not in tasks.py, so the worker has not imported it.
 JOBS = """
-from django.db import connection, transaction
+import asyncio, time
+from django.db import close_old_connections, connection, connections, transaction
 from django.tasks import task
+from escapement import PermanentError
+from shop.models import Invoice
+
+loops = []
 
 @task
 def note_session():
+    close_old_connections()
     with connection.cursor() as cursor:
         cursor.execute("insert into note values (pg_backend_pid())")
+
+@task
+async def create_on_a_loop(order):
+    print(f"on the loop {id(asyncio.get_running_loop())}.")
+    loops.append(asyncio.get_running_loop())  # so that no id is used again
+    await Invoice.objects.acreate(order=order)
+    await asyncio.sleep(0.01)
+    if order % 2:
+        raise PermanentError
+
+@task
+def pause(seconds):
+    print(f"pauses for {seconds} in session {connections['shop'].connection.info.backend_pid}")
+    time.sleep(seconds)
 
 @task
 def fail_after_commit():
@@ -119,10 +140,53 @@ def test_a_pool_that_is_smaller_than_the_concurrency_starves_no_task(manage, led
     assert ledger.column("select name from escapement.schedule") == []
 
 
+def test_it_takes_another_database_and_the_workers_options(manage, ledger):
+    more = f"""
+DATABASES = {{"default": {{}}, "shop": DATABASES["default"] | {{"CONN_MAX_AGE": 0.000001}}}}
+ESCAPEMENT |= {{"DATABASE": "shop", "DIRECT_URL": "{ledger.url}?application_name=direct"}}
+TASKS["default"]["OPTIONS"] = {{"max_attempts": 1}}"""
+    run = manage(ledger.url, more)
+    worker = run("escapement_worker", "--concurrency=1", "--grace=0")
+    until(lambda: ledger.column("select 1 from pg_stat_activity where application_name = 'direct'"))
+    enqueue(run, "for seconds in (0, 0, 600, 600): pause.enqueue(seconds)")
+    until(lambda: "pauses for 600" in worker.output())
+    worker.terminate()
+    assert worker.finish().count("pauses for 600") == 1
+    assert (
+        ledger.column("select 1 from escapement.task where state not in ('DONE', 'SCHEDULED')")
+        == []
+    )
+    sessions = re.findall(r"in session (\d+)", worker.output())
+    assert len(set(sessions)) == len(sessions)
+
+
+def test_a_lost_connection_sends_no_signal_of_a_failure(manage, ledger):
+    run = manage(ledger.url, "TASKS['default']['OPTIONS'] = {'max_attempts': 1}")
+    run("migrate", "--run-syncdb").finish()
+    worker = run("escapement_worker", "--concurrency=1")
+    for count in (1, 2):
+        enqueue(run, "note_session.enqueue()")
+        until(lambda count=count: worker.output().count("finished SUCCESSFUL") == count)
+        ledger.admin.execute("select pg_terminate_backend(text::int) from note")
+    assert ledger.outcomes() == ["COMPLETED", "RELEASED", "COMPLETED"]
+    assert "FAILED" not in worker.output()
+
+
+def test_async_functions_share_a_loop_but_no_transaction(manage, ledger, db):
+    run = manage(ledger.url)
+    run("migrate", "--run-syncdb").finish()
+    enqueue(run, "for order in range(20): create_on_a_loop.enqueue(order)")
+    worker = run("escapement_worker")
+    ledger.await_tasks("DONE", 10), ledger.await_tasks("QUARANTINED", 10)
+    orders = db.execute('select "order" from shop_invoice order by 1').fetchall()
+    assert orders == [(order,) for order in range(0, 20, 2)]
+    assert len(set(re.findall(r"on the loop (\d+)\.", worker.output()))) == 1
+
+
 def test_mistakes_get_one_line(manage, ledger, empty):
     for url, more, arguments, reason in [
         (empty, "", [], "CommandError: this database has no ledger"),
-        (ledger.url, "", ["--kind", "other"], "with a handler: invoice.purge, shop.tasks.default"),
+        (ledger.url, "", ["--kind", "other"], "choose from invoice.purge, shop.tasks.default"),
         (ledger.url, "del ESCAPEMENT", [], 'add ESCAPEMENT = {"APPLICATION": "NAME"}'),
         (ledger.url, "TASKS['default']['OPTIONS'] = {'tries': 1}", [], "has no option tries"),
     ]:
@@ -140,6 +204,6 @@ def test_the_guides_test_and_the_backends_pass(runner, manage, python, tmp_path,
     )
     if runner == "pytest":
         tests = python("-m", "pytest", "--ds=site_.settings", "shop/tests.py", "shop/test_cases.py")
-        assert "9 passed" in tests.finish()
+        assert "11 passed" in tests.finish()
     else:
-        assert "Ran 9 tests" in run("test").finish()
+        assert "Ran 11 tests" in run("test").finish()

@@ -71,6 +71,33 @@ print("cleaned up")"""
     assert "cleaned up" in worker.finish(-signal.SIGTERM)
 
 
+def test_a_worker_in_another_thread_gets_its_grace_period(start, ledger, db, tasks):
+    worker = start(
+        HEAD
+        + """
+_signals.LINGER_SECONDS = 0
+tasks.kind("idle").handler(lambda task, connection: None)
+@job.handler
+def run(task, connection):
+    print("started")
+    threading.main_thread().join()
+    task.stopping.wait()
+threading.Thread(target=Worker(tasks, sys.argv[1], kinds=[job]).run).start()
+Worker(tasks, sys.argv[1], kinds=["idle"]).run()"""
+    )
+    tasks.kind("job").schedule(db, 1)
+    worker.await_output("started"), worker.await_output(" runs idle")
+    worker.terminate()
+    worker.wait(120)
+    assert ledger.outcomes() == ["COMPLETED"]
+
+
+def test_ctrl_c_stops_it(start):
+    worker = start(IDLE + "signal.signal(signal.SIGINT, signal.default_int_handler)\nwork()")
+    worker.send_signal(signal.SIGINT)
+    assert "is stopping" in worker.finish()
+
+
 def test_an_ignored_signal_stays_ignored(start):
     start(
         IDLE

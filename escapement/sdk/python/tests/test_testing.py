@@ -7,8 +7,10 @@ from itertools import pairwise
 
 import psycopg
 import pytest
-from conftest import address, block
-from sqlalchemy import text
+from conftest import address, block, until, working
+from sqlalchemy import create_engine, text
+from sqlalchemy.orm import sessionmaker
+from test_asyncio import FAILS_TWICE
 from test_calls import transaction
 
 from escapement import Snooze, Tasks
@@ -32,7 +34,7 @@ def recorded(tasks, name, ran, **options):
 
 def test_the_guides_test_passes_in_pytest(python, tmp_path, empty):
     (tmp_path / "shop.py").write_text(block("workers", "def add_up"))
-    (tmp_path / "test_shop.py").write_text(block("python", "@pytest.fixture"))
+    (tmp_path / "test_shop.py").write_text(block("python", "def db()"))
     assert "1 passed" in python("-m", "pytest", TEST_DATABASE_URL=empty).finish()
 
 
@@ -130,6 +132,49 @@ def test_handlers_get_the_tests_connection(style, ledger_without_ingest, tasks):
     asyncio.run(main())
     with psycopg.connect(ledger_without_ingest) as other:
         assert other.execute("table note").fetchall() == [("one",)]
+
+
+@pytest.mark.parametrize("driver", ["psycopg", "asyncpg"])
+def test_the_guides_test_of_fastapi_commits_one_row(driver, python, tmp_path, empty):
+    (tmp_path / "app.py").write_text(block("python", "FastAPI(lifespan"))
+    (tmp_path / "mail.py").write_text(FAILS_TWICE)
+    (tmp_path / "test_app.py").write_text(block("python", "ASGITransport(app)"))
+    with psycopg.connect(empty, autocommit=True) as own:
+        own.execute("create table invoice (id int, amount numeric)")
+        url = empty.replace(":", f"+{driver}:", 1)
+        assert "1 passed" in python("-m", "pytest", DATABASE_URL=url).finish()
+        assert own.execute("select id from invoice").fetchall() == [(17,)]
+
+
+@pytest.mark.parametrize("mode", ["a worker", "an idle session", "an open transaction"])
+def test_a_handler_that_ends_its_session_fails_as_in_a_worker(mode, ledger, db, tasks):
+    job = tasks.kind("job", backoff=3600, max_backoff=3600)
+
+    @job.handler
+    def run(task, session):
+        session.execute(text("insert into note values ('no')"))
+        getattr(session, task.data.split()[0])()
+        if task.data == "rollback and raise":
+            raise KeyError
+
+    job.declare(db)
+    ends = ["commit", "rollback", "close", "rollback and raise"]
+    tasks.schedule_all(db, [job.request(end, id=end) for end in ends])
+    ledger.await_tasks("SCHEDULED", 4)
+    url = ledger.url if mode == "a worker" else address(ledger.name)
+    engine = create_engine(url.replace(":", "+psycopg:", 1))
+    if mode == "a worker":
+        with working(tasks, url, transaction=sessionmaker(engine).begin):
+            until(lambda: len(ledger.outcomes()) == 4)
+    else:
+        with sessionmaker(engine)() as session:
+            with session.begin() if mode == "an open transaction" else nullcontext():
+                assert len(advance(tasks, session)) == 4
+            assert not session.in_transaction()
+    engine.dispose()
+    assert [job.find(db, end).state for end in ends] == ["QUARANTINED"] * 3 + ["SCHEDULED"]
+    assert all("must not end" in job.find(db, end).failure for end in ends[:3])
+    assert ledger.notes() == []
 
 
 def test_mistakes_are_explained(empty, tasks):

@@ -67,6 +67,7 @@ def test_the_guides_dataclass_and_result_arrive_as_they_were(ledger, db, tasks):
         )
         with pytest.raises(TaskFailedError, match=r"QUARANTINED.*not of the kind's type.*amount"):
             refund.wait(db, 3, 120)
+    assert vars(tasks.list(db).tasks[2])["data"] == b"{}"
 
 
 def test_models_and_codecs_are_read_as_they_were_written(tasks):
@@ -85,8 +86,9 @@ def test_models_and_codecs_are_read_as_they_were_written(tasks):
         (Line, Longer(at=datetime.now(UTC)), "not read as it was written"),
         (Point, Point(float("nan")), "could not be read again"),
         (Point, Point("1"), "can't be written"),
-        (Point, {"x": 1}, "can't be written"),
+        (Point, {"x": 1}, "is a Point, not a dict"),
         (Fractions(loses=True), Fraction(1, 3), r"at value\['bottom'\]"),
+        (Fractions(), 1, "can't be written as JSON: .int. object has no"),
         (None, {"id": uuid4()}, "give the kind its type with data="),
     ],
 )

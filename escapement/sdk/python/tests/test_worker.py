@@ -1,5 +1,6 @@
 """What a worker does beyond WorkerConformance."""
 
+import asyncio
 import threading
 from contextlib import contextmanager
 from datetime import UTC, datetime
@@ -72,8 +73,7 @@ def test_interceptors_surround_the_transaction_and_cannot_hide_a_failure(
         seen.append(ledger.notes())
         raise OSError("too late")
 
-    names = {"tasks": tasks, "contextmanager": contextmanager, "Snooze": Snooze}
-    exec(block("python", "sentry_sdk"), names | {"sentry_sdk": sentry})  # noqa: S102
+    exec(block("python", "sentry_sdk"), {"tasks": tasks, "sentry_sdk": sentry})  # noqa: S102
 
     @job.handler
     def run(task, connection):
@@ -103,16 +103,23 @@ def test_it_runs_only_the_chosen_kinds(ledger, db, tasks):
     with working(tasks, ledger.url, kinds=[first]):
         first.wait(db, 1, 120)
     assert second.find(db, 1).state == "SCHEDULED"
-    with pytest.raises(ValueError, match="with a handler: first, second"):
+    with pytest.raises(ValueError, match="third has no handler; choose from first, second"):
         Worker(tasks, ledger.url, kinds=["third"]).run()
 
 
-def test_a_handler_hears_of_a_shutdown_while_it_can_still_complete(ledger, db, tasks):
-    job = tasks.kind("job")
-    job.handler(lambda task, _: [task.stopping.wait(), task.stopped.is_set()])
+def test_a_handler_hears_of_a_shutdown_while_it_can_still_complete(ledger, db, tasks, caplog):
+    job, started = tasks.kind("job"), threading.Event()
+
+    @job.handler
+    def run(task, connection):
+        started.set()
+        task.stopping.wait()
+        until(lambda: "s for 1 running tasks" in caplog.text)
+        return [task.stopping.is_set(), task.stopped.is_set()]
+
     with working(tasks, ledger.url, grace=600) as worker:
         job.schedule(db, 1, id=1)
-        until(lambda: worker._fetcher.handlers.free() < 8)
+        assert started.wait(120)
     assert job.find(db, 1).result == [True, False]
     with pytest.raises(RuntimeError, match="runs only once"):
         worker.run()
@@ -177,3 +184,28 @@ def test_a_ledger_of_an_earlier_version_and_an_engine_as_the_address_are_explain
         Worker(tasks, ledger.url).run()
     with pytest.raises(TypeError, match="needs the database's address"):
         Worker(tasks, ledger.admin)
+
+
+def test_a_task_that_gets_no_connection_keeps_its_try(ledger, db, tasks):
+    job, started, gate = tasks.kind("job", max_attempts=1, timeout=3), [], threading.Event()
+    job.handler(lambda task, connection: started.append(task.attempt))
+
+    def from_a_small_pool():
+        gate.wait()
+        return psycopg.connect(ledger.url)
+
+    with working(tasks, ledger.url, concurrency=1, transaction=from_a_small_pool):
+        job.schedule(db, 1, id=1)
+        until(ledger.outcomes)
+        gate.set()
+        job.wait(db, 1, 120)
+    assert (ledger.outcomes(), started) == (["RELEASED", "COMPLETED"], [2])
+
+
+def test_an_asynchronous_transaction_ends_a_synchronous_worker(ledger, db, tasks):
+    job = tasks.kind("job", max_attempts=1)
+    job.handler(lambda task, connection: None)
+    job.declare(db), job.schedule(db, 1)
+    with pytest.raises(TypeError, match="is asynchronous, so the handler needs `async`"):
+        Worker(tasks, ledger.url, transaction=asyncio.Lock).run()
+    assert ledger.outcomes() == ["RELEASED"]

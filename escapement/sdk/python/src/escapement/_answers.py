@@ -1,7 +1,6 @@
 """What the calls of an application return and raise."""
 
-from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Generic, Literal
 
@@ -40,12 +39,8 @@ class ListedTask:
     key: str | None
     attempts: int
     failure: str | None
-    _read: Callable[[], Any] = field(repr=False, compare=False)
-
-    @property
-    def data(self) -> Any:
-        """Read only now, so that one unreadable payload doesn't fail the whole list."""
-        return self._read()
+    data: Any
+    """The payload's bytes if it can't be read."""
 
 
 @dataclass(frozen=True)

@@ -4,6 +4,7 @@ import asyncio
 import inspect
 import logging
 import sys
+import threading
 import time
 import traceback
 from collections.abc import Callable, Sequence
@@ -14,17 +15,17 @@ from typing import Any, Final
 import psycopg
 
 from escapement._failure import RELEASE, Failure, decision, describe
+from escapement._guards import guard
 from escapement._ledger import Session, disconnect, lend, literal
 from escapement._sql import (
     ReadOnlyServerError,
     first_row,
     of_sqlalchemy,
-    on_commit,
     require_writable,
     sqlstate,
 )
-from escapement._styles import Event, enter
-from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task, refuse_end
+from escapement._styles import Event, StyleError, enter
+from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task
 from escapement._tasks import AnyKind, Interceptor, Manager
 
 log = logging.getLogger("escapement")
@@ -41,8 +42,15 @@ BEGIN: Final = (
 )
 # If the handler has ended its transaction, the name is no token any more.
 FINISH: Final = "select escapement.worker_finish(current_setting('application_name'), %s)"
+PATIENT: Final = ", set_config('idle_in_transaction_session_timeout', %s, true)"
 NO_TOKEN, TOO_LARGE, GAVE_WAY = "22023", "54000", "ES004"
+EXPLANATIONS = {
+    NO_TOKEN: KEEP_TRANSACTION,
+    "25P02": "the transaction is aborted, because the handler has ignored a failed statement;"
+    " put that into a savepoint",
+}
 POSTPONE_SECONDS = 1
+MAX_BEGIN_SECONDS = 10
 
 
 class Attempt:
@@ -66,7 +74,10 @@ class Attempt:
         self.failure: Failure | None = None
         self.error: BaseException | None = None
         self.report_at = 0.0
-        self._stage = "intercept"
+        self._stage = "queued"
+        self._waits_since = self.arrived_at  # for the event loop, or for a connection
+        self._undecided = threading.Lock()  # taken by the handler's start, or by give_up()
+        self._was_cancelled = False
 
     def renewed(self, asked_at: float, lease: float) -> None:
         # The estimate is early by the call's duration, and the ledger never shortens a live lease.
@@ -75,11 +86,21 @@ class Attempt:
 
     def stop(self) -> None:
         """Tells the handler that it can no longer complete. Any thread may call this."""
-        if not self.task.stopped.is_set():
+        # After the handler, the ledger decides. A cancellation would only interrupt the commit.
+        if not self.task.stopped.is_set() and self._stage not in ("finish", "commit"):
             self.task.stopped.set()
             if isinstance(self.runner, asyncio.Task):
                 with suppress(RuntimeError):  # the loop is closed
                     self.runner.get_loop().call_soon_threadsafe(self.runner.cancel)
+
+    def give_up(self, now: float) -> None:
+        """Postpones the task if its handler can't start, before the wait uses up its timeout."""
+        is_late = now > self._waits_since + min(MAX_BEGIN_SECONDS, self.timeout / 3)
+        if is_late and self._stage in ("queued", "begin") and self._undecided.acquire(False):
+            why = "the event loop is blocked, or the pool has no free connection"
+            log.warning("%s is postponed: %s", self, why)
+            self.failure = Failure(why, snooze=0)
+            self.stop()
 
     async def run(
         self, interceptors: Sequence[Interceptor], begin: Session | Transaction
@@ -87,12 +108,13 @@ class Attempt:
         """Returns None if the task is done. It suspends only for an asynchronous handler."""
         if self.task.stopped.is_set() or time.monotonic() >= self.lease_until:
             return RELEASE
+        self._stage = "intercept"
         try:
             async with AsyncExitStack() as stack:
                 for interceptor in interceptors:
                     await enter(stack, interceptor(self.task), self.kind._is_async)
                 try:
-                    self._stage = "begin"
+                    self._waits_since, self._stage = time.monotonic(), "begin"
                     await (self._in_own(begin) if isinstance(begin, Session) else self._in(begin))
                 except BaseException as error:
                     self.error = error  # an interceptor may swallow it
@@ -131,17 +153,23 @@ class Attempt:
             settings = chain(*self._settings().items())
             read_only, role, *_ = await first_row(connection, BEGIN, *settings)
             await require_writable(connection, read_only)
-            with on_commit(await of_sqlalchemy(connection), refuse_end):
+            with guard(connection, await of_sqlalchemy(connection)):
                 result = await self._call(connection)
             # A role that the handler has set may have no right to use the ledger.
             await first_row(connection, "select set_config('role', %s, true)", role)
-            await first_row(connection, FINISH, result)
+            if self.kind._is_async:
+                # The ledger allows ten seconds until the commit. The loop may be blocked longer.
+                await first_row(connection, FINISH + PATIENT, result, f"{self.timeout:f}s")
+            else:
+                await first_row(connection, FINISH, result)
             self._stage = "commit"
         if self._stage != "commit":  # a block can swallow errors, such as psycopg.Rollback
             raise InterruptedError("the handler has rolled its transaction back")
 
     async def _call(self, connection: Any) -> str | None:
         assert self.kind._handler
+        if self.task.stopped.is_set() or not self._undecided.acquire(False):
+            raise Snooze(0)
         self._stage = "handler"
         lend(connection, self)
         try:
@@ -166,7 +194,7 @@ class Attempt:
             if result is None and not self.kind._has_result:
                 return None
             return self.kind._result.write(result)
-        except (TypeError, ValueError, RecursionError) as error:
+        except (TypeError, ValueError) as error:
             raise PermanentError(str(error)) from None
 
     def _failure(self, error: BaseException) -> Failure:
@@ -174,15 +202,18 @@ class Attempt:
         if isinstance(decided, Snooze):
             return Failure(snooze=decided.seconds)
         stopped = self.task.stopped.is_set()
+        if stopped and self._stage == "begin":
+            return RELEASE
         cancelled = isinstance(self.runner, asyncio.Task) and self.runner.cancelling()
         if cancelled and isinstance(error, asyncio.CancelledError) and not stopped:
-            # Not the handler's fault: a program that ends cancels all of its asyncio tasks.
-            log.info("%s was cancelled by the application, and runs again", self)
-            return Failure(snooze=POSTPONE_SECONDS)
+            # A program that ends cancels all of its asyncio tasks. Soon the worker will know.
+            self._was_cancelled = True
+            self.report_at = time.monotonic() + POSTPONE_SECONDS
+            return Failure(describe(error))
         code = sqlstate(error) if self._stage == "finish" else None
-        text = KEEP_TRANSACTION if code == NO_TOKEN else describe(error)
+        text = EXPLANATIONS.get(code or "") or describe(error)
         summary = text.partition("\n")[0]
-        postpones = self._stage == "begin" or isinstance(error, ReadOnlyServerError)
+        postpones = self._stage == "begin" or isinstance(error, ReadOnlyServerError | StyleError)
         if (postpones or code == GAVE_WAY) and not decided:
             log.warning("%s is postponed: %s", self, summary)
             return Failure(summary, snooze=POSTPONE_SECONDS)
@@ -192,11 +223,21 @@ class Attempt:
             log.warning("%s failed: %s", self, summary, exc_info=None if code else error)
         return Failure(text, retry=not decided and code not in (NO_TOKEN, TOO_LARGE))
 
+    def to_report(self) -> Failure:
+        assert self.failure
+        return RELEASE if self._was_cancelled and self.task.stopping.is_set() else self.failure
+
     def reported(self, state: str) -> None:
         """After worker_fail(), which says whether a commit has succeeded."""
-        if self._stage == "commit" and self.error is not None and not self.task.stopped.is_set():
-            what = "is done, but an error followed its commit" if state == "DONE" else "failed"
+        is_unlogged = self._was_cancelled or self._stage == "commit"
+        if is_unlogged and self.error is not None and not self.task.stopped.is_set():
             summary = describe(self.error).partition("\n")[0]
+            if state == "DONE":
+                what = "is done, but an error followed its commit"
+            elif self._was_cancelled and self.task.stopping.is_set():
+                return
+            else:
+                what = "failed"
             log.warning("%s %s: %s", self, what, summary, exc_info=self.error)
 
     def note_timeout(self) -> None:

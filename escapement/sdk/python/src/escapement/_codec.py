@@ -27,6 +27,11 @@ class Format:
         self._fix = f"give the kind its type with {option}=…"
         self._is_plain = given is None
         self._has_warned = False
+        is_model = dataclasses.is_dataclass(given) or hasattr(given, "model_fields")
+        # A parametrized model of Pydantic also takes instances of its generic class.
+        self._class = (
+            given if is_model and isinstance(given, type) and "[" not in given.__name__ else None
+        )
         self.read: Callable[[bytes | str], Any] = json.loads
         self._write: Callable[[Any], str] = to_json
         if not isinstance(given, type | str) and hasattr(given, "decode"):
@@ -45,15 +50,19 @@ class Format:
 
     def write(self, value: object) -> str:
         """Raises TypeError or ValueError."""
+        if self._class and not isinstance(value, self._class):
+            raise TypeError(
+                f"{self._what} is a {self._class.__name__}, not a {type(value).__name__}"
+            )
         try:
             text = self._write(value)
-        except (TypeError, ValueError) as error:
+        except Exception as error:  # noqa: BLE001 - a codec may raise anything
             fix = "; " + self._fix if self._is_plain else ""
             refusal = TypeError if isinstance(error, TypeError) else ValueError
             raise refusal(f"{self._what} can't be written as JSON: {_line(error)}{fix}") from None
         try:
             changed = None if self._has_warned else difference(value, self.read(text))
-        except ValueError as error:
+        except Exception as error:  # noqa: BLE001
             raise ValueError(f"{self._what} could not be read again: {_line(error)}") from None
         if changed is not None:
             problem = f"{self._what} is not read as it was written, at value{changed}"
@@ -71,7 +80,7 @@ class Format:
                 difference(read(bytes(stored)), read(text)) is None
                 for read in (json.loads, self.read)
             )
-        except ValueError:
+        except Exception:  # noqa: BLE001
             return False
 
 

@@ -38,9 +38,17 @@ def causes(error: BaseException, *, implicit: bool = False) -> list[BaseExceptio
     return found
 
 
-def decision(error: BaseException) -> PermanentError | Snooze | None:
-    """An ORM or a TaskGroup may have wrapped it."""
-    return next((one for one in causes(error) if isinstance(one, PermanentError | Snooze)), None)
+def decision(error: BaseException | None, depth: int = 0) -> PermanentError | Snooze | None:
+    """An ORM or a TaskGroup may have wrapped it. A snooze hides no other error of its group."""
+    if error is None or depth == MAX_CAUSES:
+        return None
+    if isinstance(error, PermanentError | Snooze):
+        return error
+    if not isinstance(error, BaseExceptionGroup):
+        return decision(error.__cause__, depth + 1)
+    members = [decision(one, depth + 1) for one in error.exceptions]
+    permanent = next((one for one in members if isinstance(one, PermanentError)), None)
+    return permanent or (members[0] if all(members) else None)
 
 
 def describe(error: BaseException) -> str:

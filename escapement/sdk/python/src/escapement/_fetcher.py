@@ -18,8 +18,9 @@ from escapement._attempt import COLUMNS, Attempt, Transaction, log
 from escapement._failure import UNCOMMITTED, Failure
 from escapement._handlers import Handlers
 from escapement._ledger import Session
+from escapement._signals import running
 from escapement._sql import interval
-from escapement._styles import Event, complete
+from escapement._styles import Event, StyleError, complete
 from escapement._tasks import AnyKind, Tasks
 from escapement._wakeups import Admission, WakeUps
 
@@ -29,6 +30,7 @@ MAX_WAIT_SECONDS = 1  # then a fetched task is released for other workers
 REPORT_SECONDS = 2  # a busy worker fetches this often too, so that `status` knows it
 SCHEDULES_SECONDS = 10  # between two reports of the schedules in its code
 RETRY_SECONDS = 0.5
+RELEASE_SECONDS = 3  # for the last reports, after the grace period
 QUIET_SECONDS = 10  # between two warnings about the ledger
 MIN_POLL_SECONDS = 0.01
 
@@ -52,6 +54,7 @@ class Fetcher:
         direct_url: str,
         concurrency: int,
         poll_interval: float,
+        grace: float,
         transaction: Transaction | None,
     ) -> None:
         self.handlers = Handlers(
@@ -59,6 +62,8 @@ class Fetcher:
         )
         self._tasks = tasks
         self._poll_interval = poll_interval
+        self._grace = grace
+        self._mistake: StyleError | None = None
         self._ledger = Session(conninfo)
         self._queues: list[tuple[str, list[str]]] = []
         # Unlike an Event, a SimpleQueue may be used in a signal handler. True asks for a turn with
@@ -81,18 +86,21 @@ class Fetcher:
         self._name = f"{os.getpid()}@{socket.gethostname()}/{secrets.token_hex(4)}"
         self._kinds = kinds
         try:
-            self._declare()
-            self._wake_ups.start()
-            started.set()
-            self._work()
+            with running(self.stop):
+                self._declare()
+                self._wake_ups.start()
+                started.set()
+                self._work()
+            if self._mistake:
+                raise self._mistake
         finally:
             self._wake_ups.stop()
             self.handlers.close()
             self._ledger.close()
 
-    def stop(self, grace: float) -> None:
+    def stop(self, *, at_once: bool = False) -> None:
         """A signal handler may call this, so it takes no lock."""
-        self._stop_at = min(self._stop_at, time.monotonic() + grace)
+        self._stop_at = min(self._stop_at, time.monotonic() + (0 if at_once else self._grace))
         self.handlers.is_open = False
         self._wake.put(True)
 
@@ -146,17 +154,26 @@ class Fetcher:
         while self._stop_at == math.inf:
             self._sleep_until(self._try_turn())
             if self.handlers.is_orphaned():
-                self.stop(0)
+                self.stop(at_once=True)
         self._stopping.set()
         log.info("worker %s is stopping", self._name)
+        warn_at = time.monotonic() + 1
         while len(self.handlers) and time.monotonic() < self._stop_at:
+            if time.monotonic() >= warn_at:  # servers such as uvicorn show only warnings
+                left, warn_at = self._stop_at - time.monotonic(), math.inf
+                log.warning("waits up to %.0f s for %d running tasks", left, len(self.handlers))
             wake_at = self._try_turn()
             if len(self.handlers):
                 self._sleep_until(min(wake_at, self._stop_at))
 
         try:
-            for attempt in self.handlers.release_all():
-                self._report(attempt)
+            # An attempt keeps its task locked from worker_finish() until it commits or rolls back.
+            until = time.monotonic() + RELEASE_SECONDS
+            late = self.handlers.release_all()
+            while late := [one for one in late if not self._report(one)]:
+                if time.monotonic() >= until:
+                    log.warning("%d tasks are locked; their leases will expire", len(late))
+                    break
             self._fetch(0, stop=True)
         except psycopg.Error as error:
             log.warning("stopped without the ledger; the leases will expire: %s", error)
@@ -224,6 +241,8 @@ class Fetcher:
         for attempt in held:
             if attempt.lease_until <= now:
                 self._lose(attempt)
+            elif attempt.running:
+                attempt.give_up(now)
         self._renew([a for a in held if a.renew_at <= now and not a.failure])
         for attempt in held:
             # Leases come first: many failures must not delay the next renewal.
@@ -305,9 +324,12 @@ class Fetcher:
         attempt.renew_at = math.inf
         self.handlers.lose(attempt)
 
-    def _report(self, attempt: Attempt) -> None:
-        assert attempt.failure
-        error, snooze, retry = attempt.failure
+    def _report(self, attempt: Attempt) -> bool:
+        """Returns False if the task is locked."""
+        if isinstance(attempt.error, StyleError):  # no task could ever run
+            self._mistake = attempt.error
+            self.stop()
+        error, snooze, retry = attempt.to_report()
         attempt.report_at = time.monotonic() + RETRY_SECONDS
         # A transaction that cancels the task can keep it locked.
         with suppress(psycopg.errors.LockNotAvailable):
@@ -322,3 +344,5 @@ class Fetcher:
             elif attempt.failure is UNCOMMITTED:
                 log.error("%s failed: %s", attempt, error)
             self.handlers.forget(attempt)
+            return True
+        return False

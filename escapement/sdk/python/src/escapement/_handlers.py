@@ -53,7 +53,8 @@ class Handlers:
         self._loop, self._context = asyncio.get_running_loop(), contextvars.copy_context()
 
     def __len__(self) -> int:
-        return len(self._held)
+        # An attempt that was given up still takes its place until it returns.
+        return max(len(self._held), self._running + len(self._waiting))
 
     def held(self) -> list[Attempt]:
         with self._lock:

@@ -136,7 +136,7 @@ class Kind(Generic[Data, Result]):
     ) -> Rescheduling:
         """Moves a waiting task to another time."""
         if delay is None and at is None:
-            raise ValueError("give either a delay, or a time with its zone")
+            raise ValueError("give either `delay` or `at`")
         row = await first_row(
             connection,
             "select escapement.reschedule_task("

@@ -53,8 +53,10 @@ def due(delay: Duration | None, at: datetime | None) -> tuple[str | None, str | 
     """The ledger's arguments for a due time and a delay."""
     if at is None:
         return None, interval(delay)
-    if delay is not None or not isinstance(at, datetime) or at.utcoffset() is None:
-        raise ValueError("give either a delay, or a time with its zone")
+    if delay is not None:
+        raise ValueError("give either `delay` or `at`")
+    if not isinstance(at, datetime) or at.utcoffset() is None:
+        raise ValueError(f"`at` must be a datetime with a zone, not {at!r}; add its tzinfo")
     return at.isoformat(), None
 
 

@@ -12,6 +12,7 @@ SIGNALS = (signal.SIGTERM, signal.SIGINT)
 LINGER_SECONDS = 5.0  # for other threads to end after the main thread
 
 _replaced: dict[int, Any] = {}  # the application's handlers, while ours is installed
+_workers: set[Callable[[], None]] = set()  # what stops each running worker
 _forking = threading.local()
 
 
@@ -43,6 +44,15 @@ def stop_on_signals(stop: Callable[[], None]) -> Iterator[None]:
             threading.Thread(target=_end_lingering_process, daemon=True).start()
 
 
+@contextmanager
+def running(stop: Callable[[], None]) -> Iterator[None]:
+    _workers.add(stop)
+    try:
+        yield
+    finally:
+        _workers.discard(stop)
+
+
 def _restore() -> None:
     while _replaced:
         signal.signal(*_replaced.popitem())
@@ -51,9 +61,15 @@ def _restore() -> None:
 def _end_lingering_process() -> None:
     """A server in another thread would keep the process alive without its worker."""
     threading.main_thread().join()
+    while _workers:  # those in other threads get their grace periods
+        for stop in _workers.copy():
+            stop()
+        time.sleep(0.1)
     time.sleep(LINGER_SECONDS)
     if any(one.is_alive() and not one.daemon for one in threading.enumerate()):
         os.kill(os.getpid(), signal.SIGTERM)
+        time.sleep(1)
+        os._exit(128 + signal.SIGTERM)  # the first process of a container ignores the signal
 
 
 def _before_fork() -> None:
@@ -69,6 +85,7 @@ def _after_fork() -> None:
 def _in_child() -> None:
     """A pool of processes ends its children with SIGTERM."""
     _restore()
+    _workers.clear()
     _after_fork()
 
 

@@ -2,8 +2,7 @@
 
 import itertools
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Any, LiteralString
 
@@ -74,27 +73,6 @@ async def of_driver(connection: Any) -> Any:
         connection.ensure_connection()
         return connection.connection
     return connection
-
-
-@contextmanager
-def on_commit(alchemy: Any, refuse: Callable[[object], None]) -> Iterator[None]:
-    """Unlike psycopg and Django, SQLAlchemy allows a commit within a transaction's block."""
-    if alchemy is None:
-        yield
-        return
-    from sqlalchemy import event
-
-    def instead(committing: Any) -> None:
-        # After an error here, SQLAlchemy puts the connection into its pool without a rollback.
-        committing.connection.rollback()
-        refuse(committing)
-
-    target = getattr(alchemy, "sync_connection", alchemy)
-    event.listen(target, "commit", instead)
-    try:
-        yield
-    finally:
-        event.remove(target, "commit", instead)
 
 
 class ReadOnlyServerError(Exception):

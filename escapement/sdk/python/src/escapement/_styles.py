@@ -24,8 +24,14 @@ class Connection(Protocol):
     def close(self) -> None: ...
 
 
+class StyleError(TypeError):
+    """A synchronous handler has met an asynchronous context manager."""
+
+
 def is_async(connection: object) -> bool:
-    return inspect.iscoroutinefunction(getattr(connection, "close", None))
+    # The methods of a connection from asyncpg's pool are wrappers that only return coroutines.
+    close = getattr(connection, "close", None)
+    return inspect.iscoroutinefunction(close) or hasattr(connection, "fetchrow")
 
 
 def complete(steps: Coroutine[Any, Any, T]) -> T:
@@ -51,7 +57,7 @@ async def enter(stack: AsyncExitStack, manager: Any, may_suspend: bool) -> Any:
     if may_suspend and hasattr(manager, "__aenter__"):
         return await stack.enter_async_context(manager)
     if hasattr(manager, "__aenter__") and not hasattr(manager, "__enter__"):
-        raise TypeError(f"{type(manager).__name__} is asynchronous, so the handler needs `async`")
+        raise StyleError(f"{type(manager).__name__} is asynchronous, so the handler needs `async`")
     return stack.enter_context(manager)
 
 

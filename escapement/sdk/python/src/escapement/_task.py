@@ -71,7 +71,7 @@ class Task(Generic[Data]):
         """The payload, read as JSON or with the kind's type."""
         try:
             return cast(Data, self._read(self.raw))
-        except (ValueError, TypeError, LookupError, RecursionError) as error:
+        except Exception as error:  # noqa: BLE001 - a codec may raise anything
             what = "JSON" if self._read is json.loads else "of the kind's type"
             reason = " ".join(str(error).split())
             raise PermanentError(f"the payload is not {what}: {reason}") from None

@@ -1,11 +1,10 @@
 """An application: its kinds, its interceptors, and the calls that concern several kinds."""
 
-import functools
 import inspect
 import json
 import re
 from collections.abc import Callable, Iterable
-from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, suppress
 from types import UnionType
 from typing import Any, Literal, TypeVar, get_args
 
@@ -92,7 +91,7 @@ class Tasks:
         if cron is not None or every is not None:
             try:
                 kind._data.read("{}")
-            except (ValueError, TypeError, LookupError):
+            except Exception:  # noqa: BLE001 - a codec may raise anything
                 raise ValueError(
                     f"the schedule of {name} has the data {{}}; give all fields a default"
                 ) from None
@@ -153,7 +152,9 @@ class Tasks:
     def _listed(self, event_id: str, kind: str, data: bytes | None, *others: Any) -> ListedTask:
         read = self._kinds[kind]._data.read if kind in self._kinds else json.loads
         state, due_at, tenant, key, attempts, failure = others
-        payload = functools.partial(read, bytes(data or b""))
+        payload = bytes(data or b"")
+        with suppress(Exception):
+            payload = read(payload)
         id = event_id.removeprefix(kind + "/")
         return ListedTask(id, kind, state, due_at, tenant, key, attempts, failure, payload)
 
@@ -163,11 +164,14 @@ def handled_kinds(tasks: Tasks, chosen: Iterable[AnyKind | str] | None) -> dict[
     handled = {name: kind for name, kind in tasks._kinds.items() if kind._handler}
     if not handled:
         raise ValueError("no kind has a handler; import the modules with @kind.handler first")
-    if chosen is None:
-        return handled
-    names = [one if isinstance(one, str) else one.name for one in chosen]
-    if not names or not set(names) <= set(handled):
-        raise ValueError(
-            f"kinds is a list of those with a handler: {', '.join(sorted(handled))}; not {chosen}"
+    names = [k if isinstance(k, str) else k.name for k in (handled if chosen is None else chosen)]
+    if isinstance(chosen, str) or not names:
+        raise ValueError(f"kinds is a list of one or more kinds or names, not {chosen!r}")
+    if unknown := set(names) - set(handled):
+        raise ValueError(f"{min(unknown)} has no handler; choose from {', '.join(sorted(handled))}")
+    threaded = [name for name in names if not handled[name]._is_async]
+    if threaded and any(inspect.isasyncgenfunction(inspect.unwrap(i)) for i in tasks._interceptors):
+        raise TypeError(
+            f"an interceptor is asynchronous, so {threaded[0]} needs an `async` handler"
         )
     return {name: handled[name] for name in names}

@@ -3,6 +3,7 @@
 import asyncio
 import sys
 import threading
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import Self
@@ -14,7 +15,7 @@ from escapement._sql import Duration, seconds
 from escapement._styles import Event
 from escapement._tasks import AnyKind, Tasks, handled_kinds
 
-RELEASE_SECONDS = 5  # how long a cancelled `async with` blocks its loop to release the tasks
+CANCEL_SECONDS = 5  # how long a cancelled `async with` goes on to release the tasks
 
 
 class Worker:
@@ -49,10 +50,15 @@ class Worker:
             )
         self._tasks = tasks
         self._chosen = kinds
-        self._grace = seconds(grace)
         self._transaction = transaction
         self._fetcher = Fetcher(
-            tasks, conninfo, direct_url, concurrency, seconds(poll_interval), transaction
+            tasks,
+            conninfo,
+            direct_url,
+            concurrency,
+            seconds(poll_interval),
+            seconds(grace),
+            transaction,
         )
         self._has_run = False
         self._started, self._ended = Event(), Event()
@@ -72,7 +78,7 @@ class Worker:
 
     def stop(self) -> None:
         """Lets run() return when the running handlers have, or after the grace period."""
-        self._fetcher.stop(self._grace)
+        self._fetcher.stop()
 
     async def __aenter__(self) -> Self:
         """Returns when the kinds are declared. Asynchronous handlers run on the caller's loop."""
@@ -84,7 +90,7 @@ class Worker:
         try:
             await self._started
         except BaseException:
-            self._fetcher.stop(0)
+            self._fetcher.stop(at_once=True)
             raise
         if self._error:
             raise self._error
@@ -94,10 +100,14 @@ class Worker:
         self.stop()
         try:
             await self._ended
-        except BaseException:
-            # The process may be about to end, and would leave the tasks to their leases.
-            self._fetcher.stop(0)
-            self._ended.wait(RELEASE_SECONDS)
+        except asyncio.CancelledError:
+            # The process may be about to end, and would leave the tasks to their leases. The loop
+            # must run meanwhile, so that the handlers can roll back.
+            self._fetcher.stop(at_once=True)
+            until = time.monotonic() + CANCEL_SECONDS
+            while not self._ended.is_set() and time.monotonic() < until:
+                with suppress(asyncio.CancelledError):
+                    await asyncio.sleep(0.01)
             raise
         await self._fetcher.handlers.unwind()
         if self._error:

@@ -7,19 +7,24 @@ import base64
 import functools
 import gzip
 import time as clock
-from collections.abc import Coroutine, Iterable
+from collections.abc import AsyncIterator, Coroutine, Iterable
+from contextlib import AsyncExitStack, asynccontextmanager, nullcontext, suppress
 from datetime import UTC, datetime
 from importlib import resources
-from typing import Any, LiteralString, cast, overload
+from typing import Any, Final, LiteralString, cast, overload
+
+import psycopg
 
 from escapement._attempt import COLUMNS, Attempt
 from escapement._kind import Kind
 from escapement._sql import Duration, array, first_row, interval, rows
-from escapement._styles import AsyncConnection, Event, in_style_of, is_async
+from escapement._styles import AsyncConnection, Event, complete, enter, in_style_of, is_async
 from escapement._task import Data, Task
 from escapement._tasks import AnyKind, Tasks, handled_kinds
 
 __all__ = ["advance", "install", "make_task"]
+
+BEGIN_ADVANCE: Final = "select escapement_test.begin_advance(%s::text::text[], %s::text::interval)"
 
 
 @overload
@@ -77,8 +82,9 @@ def _script() -> LiteralString:
 
 
 async def _install(tasks: Tasks, connection: Any) -> None:
-    await rows(connection, _script())
-    await _declare(tasks, connection)
+    async with _committing(connection):
+        await rows(connection, _script())
+        await _declare(tasks, connection)
 
 
 async def _declare(tasks: Tasks, connection: Any) -> None:
@@ -93,26 +99,24 @@ async def _advance(
     for name, kind in kinds.items():
         if kind._is_async != is_async(connection):
             style = "an asynchronous" if kind._is_async else "a synchronous"
-            raise TypeError(f"the handler of {name} needs {style} connection; choose with `kinds`")
-    if not (await first_row(connection, "select to_regproc('escapement_test.next_task')::text"))[0]:
-        raise ValueError("this database has no ledger for tests; call install first")
-    await _declare(tasks, connection)
-    begin: LiteralString = (
-        "select escapement_test.begin_advance(%s::text::text[], %s::text::interval)"
-    )
-    await rows(connection, begin, array(kinds), interval(time))
+            raise TypeError(
+                f"the handler of {name} needs {style} connection; pass one, or choose other `kinds`"
+            )
+    async with _committing(connection):
+        if not await rows(connection, "select 1 from pg_namespace where nspname = 'escapement_test'"):
+            raise ValueError("this database has no ledger for tests; call install first")
+        await _declare(tasks, connection)
+        await rows(connection, BEGIN_ADVANCE, array(kinds), interval(time))
 
     errors: list[BaseException] = []
-    while found := await first_row(
-        connection, f"select {COLUMNS} from escapement_test.next_task()"
-    ):
+    while found := await _call(connection, f"select {COLUMNS} from escapement_test.next_task()"):
         row = dict(zip(COLUMNS.split(", "), found, strict=True))
         attempt = Attempt(row, kinds[row["kind"]], clock.monotonic(), Event())
-        failure = await attempt.run(tasks._interceptors, lambda: _Savepoint(connection))
+        failure = await attempt.run(tasks._interceptors, lambda: _Transaction(connection))
         if attempt.error is not None and not isinstance(attempt.error, Exception):
             raise attempt.error  # such as Ctrl-C, or pytest.fail()
         if failure:
-            (state,) = await first_row(
+            (state,) = await _call(
                 connection,
                 "select escapement.worker_fail(%s, %s, %s::text::interval, %s::text::boolean)",
                 *(attempt.token, failure.error, interval(failure.snooze), str(failure.retry)),
@@ -125,30 +129,76 @@ async def _advance(
     return errors
 
 
-class _Savepoint:
-    """A transaction on the test's connection, or a savepoint if that has one already."""
+async def _call(connection: Any, sql: LiteralString, *arguments: str | None) -> Any:
+    async with _committing(connection):
+        return await first_row(connection, sql, *arguments)
+
+
+def _is_in_transaction(connection: Any) -> bool:
+    if hasattr(connection, "registry"):  # a scoped session
+        connection = connection()
+    if hasattr(connection, "in_atomic_block"):
+        return bool(connection.in_atomic_block)
+    if hasattr(connection, "pgconn"):
+        return bool(connection.pgconn.transaction_status != psycopg.pq.TransactionStatus.IDLE)
+    ask = getattr(connection, "in_transaction", None) or connection.is_in_transaction
+    return bool(ask())
+
+
+def _block(connection: Any) -> Any:
+    """A transaction, or a savepoint if the test has begun one."""
+    if hasattr(connection, "begin_nested"):  # SQLAlchemy
+        return connection.begin_nested() if _is_in_transaction(connection) else connection.begin()
+    if hasattr(connection, "in_atomic_block"):
+        from django.db.transaction import atomic
+
+        return atomic(connection.alias)
+    if not hasattr(connection, "transaction"):
+        raise TypeError(f"expected a connection or a session, not {type(connection).__name__}")
+    return connection.transaction()
+
+
+@asynccontextmanager
+async def _committing(connection: Any) -> AsyncIterator[None]:
+    """Leaves no transaction open that the test has not begun."""
+    async with AsyncExitStack() as stack:
+        await enter(stack, _block(connection), is_async(connection))
+        yield
+
+
+@asynccontextmanager
+async def _like_a_commit(connection: Any) -> AsyncIterator[Any]:
+    """An attempt's transaction. If it is a savepoint, its end does what a commit would."""
+    is_nested = _is_in_transaction(connection)
+    known = len(getattr(connection, "run_on_commit", ()))  # Django's hooks
+    async with _committing(connection):
+        yield connection
+        if is_nested:
+            # Checks the deferred constraints, and leaves them deferred.
+            await rows(connection, "savepoint checks")
+            await rows(connection, "set constraints all immediate")
+            await rows(connection, "rollback to savepoint checks")
+    if is_nested and hasattr(connection, "run_on_commit"):
+        while len(connection.run_on_commit) > known:
+            _, hook, is_robust = connection.run_on_commit.pop(known)
+            with suppress(Exception) if is_robust else nullcontext():
+                hook()
+
+
+class _Transaction:
+    """_like_a_commit() for handlers of both styles."""
 
     def __init__(self, connection: Any) -> None:
-        self._connection = connection
-        if hasattr(connection, "begin_nested"):  # SQLAlchemy
-            self._block = connection.begin_nested()
-        elif hasattr(connection, "in_atomic_block"):
-            from django.db.transaction import atomic
-
-            self._block = atomic(connection.alias)
-        else:
-            self._block = connection.transaction()
+        self._block = _like_a_commit(connection)
 
     def __enter__(self) -> Any:
-        self._block.__enter__()
-        return self._connection
+        return complete(self.__aenter__())
 
     def __exit__(self, *error: object) -> Any:
-        return self._block.__exit__(*error)
+        return complete(self.__aexit__(*error))
 
     async def __aenter__(self) -> Any:
-        await self._block.__aenter__()
-        return self._connection
+        return await self._block.__aenter__()
 
     async def __aexit__(self, *error: object) -> Any:
-        return await self._block.__aexit__(*error)
+        return await self._block.__aexit__(*cast(Any, error))

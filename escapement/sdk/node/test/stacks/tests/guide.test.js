@@ -18,6 +18,11 @@ const MAIL = `
     if (++calls <= 2) throw new Error("the mail server is down");
   }`;
 
+const SENTRY = `
+  export const reported = [];
+  const Sentry = { captureException: (error) => reported.push(error.message) };
+`;
+
 const block = (heading) => /```js\n([^]*?)```/.exec(GUIDE.split(`# ${heading}\n`)[1])[1];
 
 function project({ onTestFinished }, files) {
@@ -34,7 +39,7 @@ function project({ onTestFinished }, files) {
 
 test("it has a recipe for each ORM, and no block that these tests don't run", () => {
   expect(ORMS).toEqual(["Knex", "Drizzle", "Kysely", "Prisma 7", "Prisma 8"]);
-  expect(GUIDE.match(/```js/g)).toHaveLength(ORMS.length + 3);
+  expect(GUIDE.match(/```js/g)).toHaveLength(ORMS.length + 4);
 });
 
 test.concurrent.for(ORMS)("with %s and Express, two failures leave one row", async (orm, t) => {
@@ -46,6 +51,9 @@ test.concurrent.for(ORMS)("with %s and Express, two failures leave one row", asy
   const env = { DATABASE_URL: db.url, PORT: socketPath };
   const server = node([join(directory, "server.js")], env, t.onTestFinished);
   await server.prints(" runs greet");
+  await db.admin.query(`select pg_terminate_backend(pid, 60000) from pg_stat_activity
+    where datname = current_database() and usename <> current_user`);
+  await server.prints("polls until it can listen");
 
   const post = request({ socketPath, method: "POST", path: "/customers/Ada", agent: false });
   const [response] = await once(post.end(), "response");
@@ -61,13 +69,14 @@ test.concurrent("its test and its codec pass in Vitest without settings", async 
   const db = await createDatabase({ ledger: false });
   t.onTestFinished(db.close);
   const directory = project(t, {
-    "shop.js": block("Knex") + block("Type the payloads"),
+    "shop.js": block("Knex") + block("Type the payloads") + SENTRY + block("Report errors"),
     "shop.test.js": `${block("Test without a server")}
       test("a Date arrives", async () => {
-        const { remind } = await import("./shop.js");
+        const { remind, reported } = await import("./shop.js");
         await remind.schedule(db, { name: "Ada", when: new Date(0) }, { id: 1 });
         await advance(tasks, db);
         expect((await remind.find(db, 1)).result).toBe(1970);
+        expect(reported).toEqual(["the mail server is down", "the mail server is down"]);
       });`,
   });
   // Only the timeouts differ, because CI is busy.

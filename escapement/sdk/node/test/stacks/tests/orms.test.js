@@ -8,7 +8,7 @@ import { application, sharedDatabase, startWorker, until } from "./fixture.js";
 import { ORMS } from "./orms.js";
 
 const db = await sharedDatabase();
-const [KNEX, , , PRISMA_7] = ORMS;
+const [KNEX, DRIZZLE, , PRISMA_7] = ORMS;
 const sessions = (condition) =>
   db.column(`select pid from pg_stat_activity where datname = current_database() and ${condition}`);
 const IN_ATTEMPT = "application_name like 'escapement:%'";
@@ -204,12 +204,14 @@ test("a commit whose failure Prisma hides is not taken for done", async () => {
 test("a call of Prisma with several statements does not go on after the rollback", async () => {
   const blocker = await db.admin.connect();
   onTestFinished(() => blocker.release(true));
+  await blocker.query("insert into customer values ('Ada')");
   await blocker.query("begin; lock table note");
   const thrown = Promise.withResolvers();
   let call;
   const job = await start(applicationOf(PRISMA_7), { maxAttempts: 1 }, async (_, tx) => {
-    // It selects, and then inserts.
-    const upsert = tx.note.upsert({ where: { id: -1 }, create: { text: "late" }, update: {} });
+    // It selects twice, and then inserts.
+    const create = { text: "late", owner: { connect: { name: "Ada" } } };
+    const upsert = tx.note.upsert({ where: { id: -1 }, create, update: {} });
     call = Promise.allSettled([upsert]);
     await until(async () => (await sessions(`${IN_ATTEMPT} and wait_event = 'relation'`)).length);
     setImmediate(thrown.resolve);
@@ -220,6 +222,43 @@ test("a call of Prisma with several statements does not go on after the rollback
   await db.reaches(job, 1, "QUARANTINED");
   expect(await call).toMatchObject([{ status: "rejected" }]);
   expect(await db.notes()).toEqual([]);
+});
+
+test.for(ORMS)("$name leaves a session that has become read-only", async (stack) => {
+  const app = applicationOf(stack, db.url, 1);
+  const job = await start(app, { maxAttempts: 1 }, async (task, tx) => {
+    await stack.write(tx, task.eventId.at(-1));
+    await stack.run(tx, "set default_transaction_read_only = on");
+  });
+  await db.reaches(job, 1, "DONE");
+  await job.schedule(db.pool, {}, { id: 2 });
+  await db.reaches(job, 2, "DONE");
+  expect(await db.notes()).toEqual(["1", "2"]);
+});
+
+test("Drizzle gets its pool's place back if a connection is lost at its begin", async () => {
+  const app = applicationOf(DRIZZLE, db.url, 1);
+  const job = app.kind({ maxAttempts: 1 }).handle(() => {});
+  await startWorker(app, db.url);
+  app.orm.$client.once("acquire", (client) => client.connection.stream.destroy());
+  await job.schedule(db.pool, {}, { id: 1 });
+  await db.reaches(job, 1, "DONE");
+  await until(async () => (await db.outcomes(job)).length === 2);
+  expect(await db.outcomes(job)).toEqual(["RELEASED", "COMPLETED"]);
+});
+
+test("a cancellation ends the transaction of a handler that streams", async () => {
+  const app = applicationOf(KNEX, db.url, 1);
+  const job = await start(app, { leaseMs: 3000 }, async (task, trx) => {
+    for await (const row of trx.raw("select generate_series(1, 100000)").stream()) {
+      app.row = row;
+      await new Promise(() => {});
+    }
+  });
+  await until(() => app.row);
+  await job.cancel(db.pool, 1);
+  await until(async () => (await sessions(IN_ATTEMPT)).length === 0);
+  expect(await app.orm.raw("select 1")).toHaveLength(1);
 });
 
 test("a handler that exceeds its timeout frees the ORM's connection", async () => {
@@ -291,6 +330,14 @@ test("another ORM needs only an adapter", async () => {
   const job = await start(application({ orm: adapter }), {}, (_, tx) => tx.add().then(() => 7));
   expect(await job.wait(adapter, 1, 90_000)).toBe(7);
   expect(await db.notes()).toEqual(["own"]);
+});
+
+test("an adapter with another isolation level is refused", async () => {
+  const url = `${db.url}?options=-cdefault_transaction_isolation%3Dserializable`;
+  const pool = new pg.Pool({ connectionString: url });
+  onTestFinished(() => pool.end());
+  const orm = { query: (...all) => pool.query(...all), transact: (work) => work(pool, pool) };
+  await expect(start(application({ orm }), {}, () => {})).rejects.toThrow("use read committed");
 });
 
 test("a plain Queryable on Prisma gets the same answers as pg", async () => {

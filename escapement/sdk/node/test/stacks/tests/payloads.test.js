@@ -18,7 +18,6 @@ test.each([
   [{ user: Promise.resolve() }, "data.user is a Promise without await"],
   [{ n: NaN }, "data.n is NaN"],
   [[Infinity], "data[0] is Infinity"],
-  [[undefined], "data[0] is undefined"],
   [{ f() {} }, "data.f is a function"],
   [{ error: new Error() }, "data.error is of type Error"],
   [{ bytes: new Uint8Array(1) }, "data.bytes is of type Uint8Array"],
@@ -103,4 +102,27 @@ test("codecs apply in handlers, results and lists, and an unreadable payload fai
   const { tasks } = await app.tasks.list(db.pool, { kind: job });
   expect(tasks[0].data).toEqual(WHEN);
   expect(() => tasks[1].data).toThrow("Invalid ISO datetime");
+});
+
+test("what arrived whole with earlier versions still does", () => {
+  const { kind, warnings } = application();
+  const arrived = (data) => makeTask(kind(), data).data;
+  const digits = ["2000000000000000000", "1152921504606846976", "1152921504606847000"];
+  expect(arrived(digits.map((one) => JSON.rawJSON(one)))).toEqual([
+    2e18,
+    2n ** 60n,
+    1152921504606847000n,
+  ]);
+  expect(arrived([2e18, 2 ** 60, 1e21])).toEqual([2e18, 2 ** 60, 1e21]);
+  expect(warnings).toEqual([]);
+  expect(arrived([1, undefined])).toEqual([1, null]);
+  BigInt.prototype.toJSON = function () {
+    return String(this);
+  };
+  try {
+    expect(arrived({ id: 5n })).toEqual({ id: "5" });
+  } finally {
+    delete BigInt.prototype.toJSON;
+  }
+  expect(warnings).toHaveLength(2);
 });

@@ -34,8 +34,27 @@ test.concurrent("Express does not live on without its workers", async (t) => {
   expect(program.output).toContain("after");
 });
 
+test.concurrent("nor does it with the package signal-exit", async (t) => {
+  const main = `(await import("signal-exit")).onExit(() => {}); listen(); await run();`;
+  const { program } = await start(t, main);
+  program.kill("SIGTERM");
+  expect(await program.ended).toBe("SIGTERM");
+});
+
+test.concurrent("nor if the signal has no effect, as in a container", async (t) => {
+  const { program } = await start(t, `process.kill = () => {}; listen(); await run();`);
+  program.kill("SIGTERM");
+  expect(await program.ended).toBe(143);
+});
+
+test.concurrent("a program without a server has time to clean up", async (t) => {
+  const { program } = await start(t, `await run(); setTimeout(process.exit, 5500, 7);`);
+  program.kill("SIGTERM");
+  expect(await program.ended).toBe(7);
+});
+
 test.concurrent("a host with its own listener decides when it ends", async (t) => {
-  const main = `process.once("SIGTERM", () => {}); await run(); setTimeout(process.exit, 5500, 7);`;
+  const main = `process.once("SIGTERM", () => {}); listen(); await run(); setTimeout(process.exit, 5500, 7);`;
   const { program } = await start(t, main);
   program.kill("SIGTERM");
   expect(await program.ended).toBe(7);

@@ -4,6 +4,9 @@ Each queue is one kind, and the payload names the function. So a worker can run 
 module it has not imported yet.
 """
 
+import asyncio
+import functools
+import inspect
 import json
 import re
 import threading
@@ -15,6 +18,7 @@ from contextvars import ContextVar
 from datetime import UTC, datetime
 from typing import Any
 
+from asgiref.sync import AsyncToSync
 from django.core.exceptions import ImproperlyConfigured
 from django.db.transaction import on_commit
 from django.tasks import Task as DjangoTask
@@ -28,8 +32,9 @@ from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
 from escapement import PermanentError, Snooze, Task
+from escapement._attempt import GAVE_WAY
 from escapement._failure import decision
-from escapement._sql import first_row
+from escapement._sql import READ_ONLY, first_row, sqlstate
 from escapement._styles import complete
 from escapement._tasks import AnyKind
 from escapement.django._project import project
@@ -41,6 +46,7 @@ STATUSES = {
 }
 # Schedules and keys make no sense for all functions of a queue together.
 OPTIONS = ("max_attempts", "lease", "timeout", "backoff", "max_backoff", "concurrency", "rate")
+NOT_ITS_FAULT = (GAVE_WAY, READ_ONLY)
 ERROR_CLASS = re.compile(r"[A-Za-z_][\w.]*(?=: |\n| \(caused)")
 
 _lock = threading.Lock()  # Django creates a backend for each thread
@@ -159,7 +165,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         """Outside of the transaction, so task_finished follows the commit or the last failure."""
         id = task.event_id.removeprefix(task.kind + "/").partition("/")[0]
         result = self._result(queue, id, task.data, "RUNNING", task.attempt)
-        _set(result, started_at=timezone.now(), last_attempted_at=timezone.now())
+        _set(result, started_at=timezone.now())
         _running.set(result)
         task_started.send_robust(type(self), task_result=result)
         try:
@@ -167,9 +173,11 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         except Exception as error:
             decided = decision(error)
             is_last = not isinstance(decided, Snooze) and (decided or task.tries_left == 0)
+            # Otherwise the attempt is postponed or released, or its task is cancelled.
+            is_last = is_last and result.last_attempted_at and sqlstate(error) not in NOT_ITS_FAULT
             if result.status == TaskResultStatus.SUCCESSFUL:  # a hook has failed after the commit
                 task_finished.send_robust(type(self), task_result=result)
-            elif is_last:
+            elif is_last and not task.stopped.is_set():
                 path = f"{type(error).__module__}.{type(error).__qualname__}"
                 text = "".join(traceback.format_exception(error))
                 result.errors.append(TaskError(exception_class_path=path, traceback=text))
@@ -182,9 +190,15 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
 
 def _run(task: Task[Any], connection: object) -> dict[str, Any]:
     result = _running.get()
+    _set(result, last_attempted_at=result.started_at)
     on_commit(lambda: _set(result, status=TaskResultStatus.SUCCESSFUL), project().alias)
     context = [TaskContext(task_result=result)] if result.task.takes_context else []
-    value = result.task.call(*context, *result.args, **result.kwargs)
+    call = result.task.call
+    if inspect.iscoroutinefunction(result.task.func):
+        # Like call(), this runs the function's queries in this thread, and so in the transaction.
+        call = AsyncToSync(result.task.func)
+        call.main_event_loop = _shared_loop()
+    value = call(*context, *result.args, **result.kwargs)
     try:
         value = normalize_json(value)
     except (TypeError, ValueError) as error:
@@ -196,6 +210,21 @@ def _run(task: Task[Any], connection: object) -> dict[str, Any]:
     }
     _finish(result, answer)
     return answer
+
+
+@functools.cache
+def _start_loop() -> asyncio.AbstractEventLoop:
+    loop, running = asyncio.new_event_loop(), threading.Event()
+    loop.call_soon(running.set)
+    threading.Thread(target=loop.run_forever, name="escapement-loop", daemon=True).start()
+    running.wait()
+    return loop
+
+
+def _shared_loop() -> asyncio.AbstractEventLoop:
+    """Django would make a loop for each call, but clients that tasks share belong to one."""
+    with _lock:
+        return _start_loop()
 
 
 def _finish(result: Any, answer: dict[str, Any]) -> None:

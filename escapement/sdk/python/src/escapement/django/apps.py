@@ -1,9 +1,9 @@
 """Gives Django's test database a ledger."""
 
+import sys
 from typing import Any
 
 from django.apps import AppConfig, apps
-from django.core import mail
 from django.db import DatabaseError, connections
 from django.db.models.signals import post_migrate, pre_migrate
 from django.db.transaction import atomic
@@ -28,9 +28,11 @@ class EscapementConfig(AppConfig):  # type: ignore[misc]
 
 
 def _install_in_tests(app_config: Any, using: str, **_: Any) -> None:
-    # Only the test environment has an outbox. The signals come once for each application.
-    if not hasattr(mail, "outbox") or using != project().alias:
+    # Django has no public way to ask whether setup_test_environment() was called.
+    state = getattr(sys.modules.get("django.test.utils"), "_TestState", None)
+    if not hasattr(state, "saved_data") or using != project().alias:
         return
+    # The signals come once for each application.
     first = next(one for one in apps.get_app_configs() if one.models_module)
     if app_config is first and connections[using].vendor == "postgresql":
         project().discover()

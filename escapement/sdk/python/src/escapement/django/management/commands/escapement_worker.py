@@ -35,14 +35,17 @@ class Command(BaseCommand):  # type: ignore[misc]
                     raise ValueError(
                         f"Django has no asynchronous transactions; remove the `async` of {name}"
                     )
+            concurrency = options["concurrency"]
+            if pool := getattr(own.connection(), "pool", None):
+                concurrency = min(concurrency, pool.max_size)
             Worker(
                 own.tasks,
                 own.conninfo(),
                 kinds=options["kind"],
-                concurrency=options["concurrency"],
+                concurrency=concurrency,
                 grace=options["grace"],
                 transaction=own.transaction,
                 direct_url=own.direct_url,
             ).run()
-        except (ValueError, ImproperlyConfigured, psycopg.Error) as error:
+        except (TypeError, ValueError, ImproperlyConfigured, psycopg.Error) as error:
             raise CommandError(str(error).partition("\n")[0]) from error

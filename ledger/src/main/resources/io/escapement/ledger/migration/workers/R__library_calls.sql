@@ -7,6 +7,7 @@ create or replace function escapement.internal_declare(p_source text, p_name tex
   p_handled boolean, out queues text[], out note text)
 language plpgsql security definer set search_path = escapement, pg_temp as $$
 declare
+  c_old constant kind := (select k from kind k where name = p_name);
   o record;
 begin
   if not p_handled then
@@ -27,9 +28,17 @@ begin
   from declare_kind(p_source, p_name, o.queue, null, o.max_attempts, o.lease, o.timeout, o.backoff,
     o.max_backoff, o.key, o.key_group, o.max_wait, coalesce(o.publish_result, false)) d;
   perform declare_dispatch_limit(p_source, p_name, o.concurrency, o.rate, o.per);
-  if p_handled and declare_schedule(p_source, p_name, 'default', o.cron, o.zone, o.every, o.overlap, o.missed)
-     = 'REFUSED' then
-    note := coalesce(note, 'define_schedule() has set its schedule');
+  if exists (select from kind k where name = p_name
+             and (k.max_attempts < c_old.max_attempts or c_old.key_mode is null and k.key_mode is not null)) then
+    note := coalesce(note, (select 'its waiting tasks keep their earlier tries and key mode'
+                            from task where queue = any(queues) and kind = p_name and state = 'SCHEDULED' limit 1));
+  end if;
+  -- A schedule that no program has reported is from a call of declare_schedule() in SQL.
+  if p_handled and (o.cron is not null or o.every is not null or exists (
+       select from schedule where source = p_source and name = p_name and declared_until is not null)) then
+    if declare_schedule(p_source, p_name, 'default', o.cron, o.zone, o.every, o.overlap, o.missed) = 'REFUSED' then
+      note := coalesce(note, 'define_schedule() has set its schedule');
+    end if;
   end if;
 end $$;
 grant execute on function escapement.internal_declare to escapement_app, escapement_dispatcher;
