@@ -28,6 +28,7 @@ export class Attempt {
   /** Rolls the open transaction back, without waiting for the handler. Never rejects. */
   rollBack?: (reason: Error) => Promise<void> | void;
   private reason?: Error;
+  private timedOut?: (reason: Error) => void;
   private readonly aborts = new AbortController();
   private readonly stops = new AbortController();
 
@@ -58,8 +59,10 @@ export class Attempt {
   }
 
   /** Asks the handler to return, and rolls its writes back. */
-  async abort(reason: string): Promise<void> {
-    this.aborts.abort((this.reason ??= new Error(reason)));
+  async abort(reason: string, name: "AbortError" | "TimeoutError" = "AbortError"): Promise<void> {
+    this.aborts.abort((this.reason ??= Object.assign(new Error(reason), { name })));
+    if (this.reason.name === "TimeoutError" && this.stage === "handler")
+      this.timedOut?.(this.reason);
     await this.rollBack?.(this.reason);
   }
 
@@ -75,7 +78,11 @@ export class Attempt {
       await intercept(interceptors, task, async () => {
         if (kind.data.hasCodec) void task.data; // fails even if the handler would not read it
         this.stage = "begin";
-        await transactions.complete(this, (client) => this.handle(kind, task, client));
+        await new Promise<void>((resolve, reject) => {
+          this.timedOut = reject; // the handler may never return, and interceptors must hear of it
+          const work: Work = (client) => this.handle(kind, task, client);
+          transactions.complete(this, work).then(resolve, reject);
+        });
         this.stage = "done";
       });
     } catch (error) {

@@ -31,6 +31,9 @@ type Collection = ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | ArrayBu
 type Lost = Callable | Collection | PromiseLike<unknown> | RegExp | symbol;
 type Field<Key, Value> = unknown extends Value ? Key : [Value] extends [Callable] ? never : Key;
 
+const SCHEMA_FIX =
+  "pass what the schema's parse() returns, and let it read that from JSON, as z.coerce.date() does";
+
 interface Issue {
   message: string;
   path?: (PropertyKey | { key: PropertyKey })[];
@@ -94,12 +97,15 @@ export class Format {
     } catch (cause) {
       const { issues } = (cause ?? {}) as { issues?: Issue[] };
       const reason = issues ? this.list(issues) : ((cause as Error)?.message ?? shown(cause));
-      throw new TypeError(`the codec of ${this.kind} refuses the value: ${reason}`, { cause });
+      const fix = codec["~standard"] ? `; ${SCHEMA_FIX}` : "";
+      throw new TypeError(`the codec of ${this.kind} refuses the value: ${reason}${fix}`, {
+        cause,
+      });
     }
     if (found) {
       throw new TypeError(
-        `${found} would change on its way through the codec of ${this.kind};` +
-          " correct the value or the codec",
+        `${found} would change on its way through the codec of ${this.kind}; ` +
+          (codec["~standard"] ? SCHEMA_FIX : "correct the value or the codec"),
       );
     }
     return text;

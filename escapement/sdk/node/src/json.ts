@@ -15,7 +15,7 @@ const LONG_NUMBER = /\d{16}/;
 /** Whether a number has exactly this integer's value, and is printed with its digits. */
 function fitsNumber(digits: string): boolean {
   const number = Number(digits);
-  return String(number) === digits && BigInt(number) === BigInt(digits);
+  return /^-?\d+$/.test(digits) && String(number) === digits && BigInt(number) === BigInt(digits);
 }
 
 /** An integer that a number can't hold becomes a bigint. */

@@ -2,26 +2,26 @@ import { interval, requireKnown } from "./arguments.js";
 import type { Codec } from "./codec.js";
 
 export interface KindOptions {
-  queue?: string;
-  maxAttempts?: number;
-  leaseMs?: number;
-  timeoutMs?: number;
-  backoffMs?: number;
-  maxBackoffMs?: number;
-  key?: "ORDERED" | "REPLACE";
-  keyGroup?: string;
-  maxWaitMs?: number;
-  publishResult?: boolean;
-  concurrency?: number;
-  rate?: { count: number; perMs: number };
+  queue?: string | undefined;
+  maxAttempts?: number | undefined;
+  leaseMs?: number | undefined;
+  timeoutMs?: number | undefined;
+  backoffMs?: number | undefined;
+  maxBackoffMs?: number | undefined;
+  key?: "ORDERED" | "REPLACE" | undefined;
+  keyGroup?: string | undefined;
+  maxWaitMs?: number | undefined;
+  publishResult?: boolean | undefined;
+  concurrency?: number | undefined;
+  rate?: { count: number; perMs: number } | undefined;
   /** Makes a task with the payload `{}` at each of these times. */
-  cron?: string;
+  cron?: string | undefined;
   /** Of `cron`. UTC by default. */
-  zone?: string;
+  zone?: string | undefined;
   /** Instead of `cron`, in whole seconds. */
-  everyMs?: number;
-  overlap?: "SKIP" | "ALLOW";
-  missed?: "LATEST" | "NONE" | "ALL";
+  everyMs?: number | undefined;
+  overlap?: "SKIP" | "ALLOW" | undefined;
+  missed?: "LATEST" | "NONE" | "ALL" | undefined;
 }
 
 export interface Codecs<Data, Result> {

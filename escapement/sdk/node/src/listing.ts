@@ -6,22 +6,22 @@ import { array, fromBase64, select, sql } from "./sql.js";
 import type { State } from "./status.js";
 
 export interface ListOptions {
-  kind?: string | { readonly name: string };
-  states?: readonly State[];
-  tenant?: string;
-  key?: Id;
+  kind?: string | { readonly name: string } | undefined;
+  states?: readonly State[] | undefined;
+  tenant?: string | undefined;
+  key?: Id | undefined;
   /** From 1 to 1000. 100 by default. */
-  limit?: number;
+  limit?: number | undefined;
   /** The `next` of the page before. */
-  after?: string | null;
+  after?: string | null | undefined;
 }
 
 export interface ListedTask<Data = unknown> {
   id: string;
   kind: string;
   state: State;
-  /** Throws if the payload can't be read. The other tasks of the page are not affected. */
-  readonly data: Data;
+  /** Undefined if the payload can't be read. */
+  data: Data | undefined;
   /** Null unless the task waits. */
   dueAt: Date | null;
   tenant: string;
@@ -77,13 +77,16 @@ export async function list(
 function listed(row: Row, kinds: ReadonlyMap<string, AnyKind>): ListedTask {
   const { kind, state, tenant, key, attempts, failure } = row;
   const format = kinds.get(kind)?.data ?? { read: parse };
-  let read: { data: unknown } | undefined;
+  let data;
+  try {
+    data = format.read(fromBase64(row.data));
+  } catch {
+    // Its task is quarantined when it runs, and must still be listed.
+  }
   return {
     id: row.id.slice(kind.length + 1),
     ...{ kind, state, tenant, key, attempts, failure },
     dueAt: row.due === null ? null : new Date(row.due),
-    get data() {
-      return (read ??= { data: format.read(fromBase64(row.data)) }).data;
-    },
+    data,
   };
 }

@@ -8,13 +8,13 @@ import { type Scheduled, type State, TaskConflictError } from "./status.js";
 
 export interface ScheduleOptions {
   /** By default a random one. */
-  id?: Id;
-  delayMs?: number;
-  at?: Date;
-  expiresAfterMs?: number;
-  tenant?: string;
-  key?: Id;
-  traceparent?: string;
+  id?: Id | undefined;
+  delayMs?: number | undefined;
+  at?: Date | undefined;
+  expiresAfterMs?: number | undefined;
+  tenant?: string | undefined;
+  key?: Id | undefined;
+  traceparent?: string | undefined;
 }
 
 /** @internal */

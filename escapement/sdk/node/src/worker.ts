@@ -18,16 +18,16 @@ import { type Admission, WakeUps, WORKER_CHANNELS } from "./wakeups.js";
 
 export interface WorkerOptions {
   /** How many handlers run at once, each with a connection. 8 by default. */
-  concurrency?: number;
+  concurrency?: number | undefined;
   /** The longest pause of an idle worker. 250 by default. */
-  pollIntervalMs?: number;
+  pollIntervalMs?: number | undefined;
   /** How long running handlers may take after the worker is asked to stop. 20,000 by default. */
-  graceMs?: number;
+  graceMs?: number | undefined;
   /** The address of PostgreSQL itself, for wake-ups, if the worker connects to a pooler. */
-  directUrl?: string;
+  directUrl?: string | undefined;
   /** The kinds to run. By default all that have a handler. */
-  kinds?: readonly (string | { readonly name: string })[];
-  logger?: Logger;
+  kinds?: readonly (string | { readonly name: string })[] | undefined;
+  logger?: Logger | undefined;
 }
 
 const OPTIONS = ["concurrency", "pollIntervalMs", "graceMs", "directUrl", "kinds", "logger"];
@@ -44,7 +44,7 @@ const MIN_POLL_MS = 10;
 /** Runs the handlers of an application's kinds, renews their leases, and records their failures. */
 export class Worker {
   private readonly name = `${process.pid}@${hostname()}/${randomBytes(4).toString("hex")}`;
-  private readonly options: Required<Omit<WorkerOptions, "directUrl" | "kinds" | "logger">>;
+  private readonly options: Record<"concurrency" | "pollIntervalMs" | "graceMs", number>;
   private readonly chosen: WorkerOptions["kinds"];
   private readonly log: Log;
   private readonly direct: pg.ClientConfig;
@@ -335,15 +335,17 @@ export class Worker {
   /** The handler may never return, so it frees its share of the concurrency. */
   private lose(attempt: Attempt): void {
     attempt.renewAt = Infinity;
-    void attempt.abort("the task's lease has expired");
+    const seconds = attempt.row.timeout_seconds;
+    // The worker's own estimate of a lease ends a little early.
+    const isTimeout = performance.now() >= attempt.fetchedAt + (seconds - 1) * 1000;
+    const error = `the handler has exceeded its timeout of ${seconds} s; raise the kind's option timeoutMs`;
+    void (isTimeout
+      ? attempt.abort(error, "TimeoutError")
+      : attempt.abort("the task's lease has expired"));
     if (this.running.delete(attempt)) {
-      const seconds = attempt.row.timeout_seconds;
-      // The worker's own estimate of a lease ends a little early.
-      if (performance.now() >= attempt.fetchedAt + (seconds - 1) * 1000) {
-        attempt.failure = {
-          error: `the handler has exceeded its timeout of ${seconds} s; raise the kind's option timeoutMs`,
-        };
-        this.log.warn(`${attempt.name} failed: ${attempt.failure.error}`);
+      if (isTimeout) {
+        attempt.failure = { error };
+        this.log.warn(`${attempt.name} failed: ${error}`);
       } else {
         this.held.delete(attempt);
       }

@@ -67,7 +67,7 @@ def test_the_guides_dataclass_and_result_arrive_as_they_were(ledger, db, tasks):
         )
         with pytest.raises(TaskFailedError, match=r"QUARANTINED.*not of the kind's type.*amount"):
             refund.wait(db, 3, 120)
-    assert vars(tasks.list(db).tasks[2])["data"] == b"{}"
+    assert vars(tasks.list(db).tasks[2])["data"] is None
 
 
 def test_models_and_codecs_are_read_as_they_were_written(tasks):

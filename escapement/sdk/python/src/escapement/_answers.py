@@ -40,7 +40,7 @@ class ListedTask:
     attempts: int
     failure: str | None
     data: Any
-    """The payload's bytes if it can't be read."""
+    """None if the payload can't be read."""
 
 
 @dataclass(frozen=True)

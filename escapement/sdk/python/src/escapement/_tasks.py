@@ -152,9 +152,9 @@ class Tasks:
     def _listed(self, event_id: str, kind: str, data: bytes | None, *others: Any) -> ListedTask:
         read = self._kinds[kind]._data.read if kind in self._kinds else json.loads
         state, due_at, tenant, key, attempts, failure = others
-        payload = bytes(data or b"")
+        payload = None
         with suppress(Exception):
-            payload = read(payload)
+            payload = read(bytes(data or b""))
         id = event_id.removeprefix(kind + "/")
         return ListedTask(id, kind, state, due_at, tenant, key, attempts, failure, payload)
 

@@ -51,6 +51,9 @@ test.concurrent.for(ORMS)("with %s and Express, two failures leave one row", asy
   const env = { DATABASE_URL: db.url, PORT: socketPath };
   const server = node([join(directory, "server.js")], env, t.onTestFinished);
   await server.prints(" runs greet");
+  const listeners =
+    "select pid from pg_stat_activity where datname = $1 and application_name ~ 'listener'";
+  await until(async () => (await db.column(listeners, [db.name])).length);
   await db.admin.query(`select pg_terminate_backend(pid, 60000) from pg_stat_activity
     where datname = current_database() and usename <> current_user`);
   await server.prints("polls until it can listen");

@@ -263,6 +263,8 @@ test("a cancellation ends the transaction of a handler that streams", async () =
 
 test("a handler that exceeds its timeout frees the ORM's connection", async () => {
   const app = applicationOf(PRISMA_7, db.url, 1);
+  const seen = [];
+  app.tasks.intercept((_, proceed) => proceed().catch((error) => seen.push(error.name)));
   const job = await start(app, { leaseMs: 2000, timeoutMs: 2000 }, async (task, tx) => {
     await PRISMA_7.write(tx, app.hung ? "next" : "hung");
     if (app.hung) return;
@@ -273,6 +275,7 @@ test("a handler that exceeds its timeout frees the ORM's connection", async () =
   });
   await db.reaches(job, 1, "DONE");
   expect(await db.notes()).toEqual(["next"]);
+  expect(seen).toContain("TimeoutError");
 });
 
 test("a task that gets no connection from the ORM keeps its try", async () => {

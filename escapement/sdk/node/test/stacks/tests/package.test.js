@@ -39,7 +39,8 @@ test.each([
 });
 
 test("handlers have the types of their ORM and of Zod", async () => {
-  const options = "--module nodenext --skipLibCheck --allowJs --allowImportingTsExtensions";
+  const options =
+    "--module nodenext --exactOptionalPropertyTypes --skipLibCheck --allowJs --allowImportingTsExtensions";
   const tsc = ["node_modules/typescript/bin/tsc", "--ignoreConfig", ...STRICT];
   expect(await succeeds([...tsc, ...options.split(" "), "types/orms.ts"])).toBe("");
 });

@@ -101,7 +101,7 @@ test("codecs apply in handlers, results and lists, and an unreadable payload fai
   expect(given.map((task) => task.data)).toEqual([WHEN]);
   const { tasks } = await app.tasks.list(db.pool, { kind: job });
   expect(tasks[0].data).toEqual(WHEN);
-  expect(() => tasks[1].data).toThrow("Invalid ISO datetime");
+  expect(tasks[1]).toMatchObject({ state: "QUARANTINED", data: undefined });
 });
 
 test("what arrived whole with earlier versions still does", () => {

@@ -18,6 +18,7 @@ const job = tasks.kind("job").handle(async (_, trx) => {
   trx.missing();
 });
 void [new Worker(tasks, ""), advance(tasks, knex)];
+void [tasks.list(knex, { kind: undefined }), job.schedule(knex, {}, { delayMs: undefined })];
 
 declare const drizzle: NodePgDatabase;
 new Tasks("shop", { orm: drizzle }).kind("job").handle(async (_, tx) => {
@@ -54,7 +55,7 @@ new Tasks("shop", { orm: adapter }).kind("job").handle((_, tx) => tx.own.toFixed
 const data = z.object({ when: z.coerce.date(), text: z.string().transform((text) => text.length) });
 const typed = tasks.kind("typed", { data, result: z.number() });
 typed.handle((task) => task.data.when.getTime() + task.data.text);
-void tasks.list(knex, { kind: typed }).then((page) => page.tasks[0]?.data.when.getTime());
+void tasks.list(knex, { kind: typed }).then((page) => page.tasks[0]?.data?.when.getTime());
 // @ts-expect-error
 typed.handle(() => "no number");
 // @ts-expect-error
