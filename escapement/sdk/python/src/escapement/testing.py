@@ -103,7 +103,9 @@ async def _advance(
                 f"the handler of {name} needs {style} connection; pass one, or choose other `kinds`"
             )
     async with _committing(connection):
-        if not await rows(connection, "select 1 from pg_namespace where nspname = 'escapement_test'"):
+        if not await rows(
+            connection, "select 1 from pg_namespace where nspname = 'escapement_test'"
+        ):
             raise ValueError("this database has no ledger for tests; call install first")
         await _declare(tasks, connection)
         await rows(connection, BEGIN_ADVANCE, array(kinds), interval(time))
