@@ -9,11 +9,22 @@ export function literal(value: string | null | undefined): string {
   return value === null || value === undefined ? "null" : pg.escapeLiteral(value);
 }
 
+interface Session {
+  /** A handler may set one that can't use the ledger. */
+  role: string;
+  /** The limit on idle transactions that the session keeps. */
+  idle?: string;
+}
+
 /** Transactions on a pool of pg, with one message before the handler and one after it. */
 export class PoolTransactions implements Transactions {
-  private readonly roles = new WeakMap<pg.PoolClient, string>();
+  private readonly sessions = new WeakMap<pg.PoolClient, Session>();
 
-  constructor(private readonly pool: pg.Pool) {}
+  /** Only the sessions of a pool that `isOwn` may keep settings. */
+  constructor(
+    private readonly pool: pg.Pool,
+    private readonly isOwn = false,
+  ) {}
 
   async complete(attempt: Attempt, work: Work): Promise<void> {
     const client = await this.pool.connect();
@@ -29,12 +40,19 @@ export class PoolTransactions implements Transactions {
     };
     attempt.rollBack = () => release(true);
     try {
-      const role = await this.begin(client, attempt);
+      const { token, timeout_seconds } = attempt.row;
+      const idle = `idle_in_transaction_session_timeout = '${timeout_seconds}s'`;
+      const session = this.sessions.get(client) ?? (await this.prepare(client, idle));
+      // With this name, another worker ends the session if the attempt ends without it.
+      await client.query(
+        `begin isolation level read committed; set local application_name = ${literal(token)}` +
+          (idle === session.idle ? "" : `; set local ${idle}`),
+      );
       const result = await loan.during(() => work(loan.client));
       attempt.stage = "finish";
       // If the handler has ended its transaction, the name is no token any more.
       await client.query(
-        `set local role ${role};` +
+        `set local role ${session.role};` +
           ` select escapement.worker_finish(current_setting('application_name'), ${literal(result)}); commit`,
       );
     } catch (error) {
@@ -47,18 +65,18 @@ export class PoolTransactions implements Transactions {
     }
   }
 
-  /** Returns the session's own role. A handler may set one that can't use the ledger. */
-  private async begin(client: pg.PoolClient, { row }: Attempt): Promise<string> {
-    const known = this.roles.get(client);
-    // With this name, another worker ends the session if the attempt ends without it.
-    const all = await client.query(
-      `begin isolation level read committed; set local application_name = ${literal(row.token)};` +
-        ` set local idle_in_transaction_session_timeout = '${row.timeout_seconds}s'` +
-        (known ? "" : "; show role"),
+  /** A session keeps its first limit, which saves most tasks a statement, unless a pooler has it. */
+  private async prepare(client: pg.PoolClient, idle: string): Promise<Session> {
+    const { rows } = await client.query<{ role: string; pid: string }>(
+      "select current_setting('role') as role, pg_backend_pid()::text as pid",
     );
-    const role = known ?? literal(shown(all));
-    this.roles.set(client, role);
-    return role;
+    const session: Session = { role: literal(rows[0]!.role) };
+    if (this.isOwn && rows[0]!.pid === String(Reflect.get(client, "processID"))) {
+      await client.query(`set ${idle}`);
+      session.idle = idle;
+    }
+    this.sessions.set(client, session);
+    return session;
   }
 }
 

@@ -94,7 +94,7 @@ export class Worker {
     this.ledger = new Ledger(this.pools.ledger, this.name);
     this.transactions = tasks.adapter
       ? new OrmTransactions(tasks.adapter, this.ledger)
-      : new PoolTransactions(this.pools.handlers);
+      : new PoolTransactions(this.pools.handlers, true);
   }
 
   /**

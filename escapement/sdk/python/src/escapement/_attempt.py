@@ -7,9 +7,8 @@ import sys
 import threading
 import time
 import traceback
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
-from itertools import chain
 from typing import Any, Final
 
 import psycopg
@@ -36,13 +35,14 @@ COLUMNS: Final = (
     "token, kind, source, event_id, tenant, subject, data, attempt, tries_left, due_at,"
     " idempotency_key, traceparent, baggage, lease_seconds, timeout_seconds"
 )
+PATIENT: Final = ", set_config('idle_in_transaction_session_timeout', %s, true)"
+# With the token as its name, another worker ends the session if the attempt ends without it.
 BEGIN: Final = (
     "select current_setting('transaction_read_only'), current_setting('role'),"
-    " set_config(%s, %s, true), set_config(%s, %s, true)"
+    " set_config('application_name', %s, true)" + PATIENT
 )
 # If the handler has ended its transaction, the name is no token any more.
 FINISH: Final = "select escapement.worker_finish(current_setting('application_name'), %s)"
-PATIENT: Final = ", set_config('idle_in_transaction_session_timeout', %s, true)"
 NO_TOKEN, TOO_LARGE, GAVE_WAY = "22023", "54000", "ES004"
 EXPLANATIONS = {
     NO_TOKEN: KEEP_TRANSACTION,
@@ -108,38 +108,36 @@ class Attempt:
         """Returns None if the task is done. It suspends only for an asynchronous handler."""
         if self.task.stopped.is_set() or time.monotonic() >= self.lease_until:
             return RELEASE
-        self._stage = "intercept"
         try:
-            async with AsyncExitStack() as stack:
-                for interceptor in interceptors:
-                    await enter(stack, interceptor(self.task), self.kind._is_async)
-                try:
-                    self._waits_since, self._stage = time.monotonic(), "begin"
-                    await (self._in_own(begin) if isinstance(begin, Session) else self._in(begin))
-                except BaseException as error:
-                    self.error = error  # an interceptor may swallow it
-                    raise
-            if self._stage == "intercept":
-                raise InterruptedError("an interceptor has failed, and another has hidden that")
+            await (self._intercept(interceptors, begin) if interceptors else self._transact(begin))
         except BaseException as error:  # SystemExit would only end this thread
             self.error = error
             if isinstance(error, KeyboardInterrupt) and isinstance(self.runner, asyncio.Task):
                 raise  # Ctrl-C was meant for the event loop
         return None if self.error is None else self._failure(self.error)
 
-    def _settings(self) -> dict[str, str]:
-        # With this name, another worker ends the session if the attempt ends without it.
-        return {
-            "application_name": self.token,
-            "idle_in_transaction_session_timeout": f"{self.timeout:f}s",
-        }
+    async def _intercept(self, all: Sequence[Interceptor], begin: Session | Transaction) -> None:
+        self._stage = "intercept"
+        async with AsyncExitStack() as stack:
+            for interceptor in all:
+                await enter(stack, interceptor(self.task), self.kind._is_async)
+            try:
+                await self._transact(begin)
+            except BaseException as error:
+                self.error = error  # an interceptor may swallow it
+                raise
+        if self._stage == "intercept":
+            raise InterruptedError("an interceptor has failed, and another has hidden that")
+
+    def _transact(self, begin: Session | Transaction) -> Awaitable[None]:
+        self._waits_since, self._stage = time.monotonic(), "begin"
+        return self._in_own(begin) if isinstance(begin, Session) else self._in(begin)
 
     async def _in_own(self, session: Session) -> None:
         """With one message before the handler, and one after it."""
         connection = await session.connection()
         try:
-            settings = (f"set local {name} = '{to}'" for name, to in self._settings().items())
-            await session.send("begin isolation level read committed;" + ";".join(settings))
+            await session.begin(self.token, self.timeout)
             result = await self._call(connection)
             await session.send(f"set local role to default; {FINISH % literal(result)}; commit")
             self._stage = "commit"
@@ -150,8 +148,9 @@ class Attempt:
     async def _in(self, transaction: Transaction) -> None:
         async with AsyncExitStack() as stack:
             connection = await enter(stack, transaction(), self.kind._is_async)
-            settings = chain(*self._settings().items())
-            read_only, role, *_ = await first_row(connection, BEGIN, *settings)
+            read_only, role, *_ = await first_row(
+                connection, BEGIN, self.token, f"{self.timeout:f}s"
+            )
             await require_writable(connection, read_only)
             with guard(connection, await of_sqlalchemy(connection)):
                 result = await self._call(connection)
@@ -179,7 +178,7 @@ class Attempt:
         finally:
             lend(connection, None)
             # An unfinished stream keeps the lock, and even a rollback would wait for it.
-            is_own = isinstance(connection, psycopg.Connection | psycopg.AsyncConnection)
+            is_own = isinstance(connection, psycopg.BaseConnection)
             if busy := is_own and connection.lock.locked():
                 await disconnect(connection)
         if busy:

@@ -2,6 +2,7 @@
 
 import asyncio
 import socket
+from collections.abc import Callable
 from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, LiteralString
@@ -82,11 +83,12 @@ class Session:
         self._conninfo = make_conninfo("", **given)
         self._type: Any = _AsyncConnection if is_async else _Connection
         self._connection: Any = None
+        self._idle_limit: str | None = None
 
     async def connection(self) -> Any:
         if self._connection is None or self._connection.closed:
             opened = await awaited(self._type.connect(self._conninfo, autocommit=True))
-            self._connection = opened
+            self._connection, self._idle_limit = opened, None
             try:
                 if (await first_row(opened, "select pg_backend_pid()"))[
                     0
@@ -97,19 +99,49 @@ class Session:
                 raise
         return self._connection
 
+    async def begin(self, name: str, idle_seconds: float) -> None:
+        """Begins a transaction with a name, which the server ends if it is idle for too long."""
+        limit = f"idle_in_transaction_session_timeout = '{idle_seconds:f}s'"
+        # A session of its own keeps the first limit, which saves most tasks a statement.
+        if self._idle_limit is None and self._connection.prepare_threshold is not None:
+            await self.send("set " + limit)
+            self._idle_limit = limit
+        await self.send(
+            f"begin isolation level read committed; set local application_name = '{name}'"
+            + ("" if limit == self._idle_limit else "; set local " + limit)
+        )
+
     async def send(self, statements: str) -> psycopg.pq.abc.PGresult:
         """Returns the last result. A lost connection is an error, and is not opened again."""
-        result: psycopg.pq.abc.PGresult
+        # Cheaper than a cursor.
+        server: psycopg.pq.abc.PGconn = self._connection.pgconn
         if self._type is _AsyncConnection:
-            cursor = await self._connection.execute(statements, prepare=False)
-            while cursor.nextset():
-                pass
-            result = cursor.pgresult
+            result = await self._exchange(server, statements.encode())
         else:
-            result = self._connection.pgconn.exec_(statements.encode())  # cheaper than a cursor
+            result = server.exec_(statements.encode())
         if result.status == psycopg.pq.ExecStatus.FATAL_ERROR:
             raise psycopg.errors.error_from_result(result)
         return result
+
+    async def _exchange(
+        self, server: psycopg.pq.abc.PGconn, message: bytes
+    ) -> psycopg.pq.abc.PGresult:
+        loop, socket = asyncio.get_running_loop(), server.socket
+        results: list[psycopg.pq.abc.PGresult] = []
+        try:
+            server.send_query(message)
+            while server.flush():
+                await _ready(socket, loop.add_writer, loop.remove_writer)
+            while True:
+                while server.is_busy():
+                    await _ready(socket, loop.add_reader, loop.remove_reader)
+                    server.consume_input()
+                if (result := server.get_result()) is None:
+                    return results[-1]
+                results.append(result)
+        except BaseException:
+            self.close()  # its answer would be taken for that of the next message
+            raise
 
     async def roll_back(self, error: BaseException) -> None:
         """Raises ReadOnlyServerError if that is the cause of the error."""
@@ -141,6 +173,15 @@ class Session:
     def close(self) -> None:
         if self._connection:
             self._connection.pgconn.finish()  # unlike close(), the same in both styles
+
+
+async def _ready(socket: int, add: Callable[..., None], remove: Callable[[int], object]) -> None:
+    future = asyncio.get_running_loop().create_future()
+    add(socket, lambda: None if future.done() else future.set_result(None))
+    try:
+        await future
+    finally:
+        remove(socket)
 
 
 def literal(text: str | None) -> str:

@@ -108,6 +108,17 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
   }
 
   @Test
+  void eachTransactionMayBeIdleForItsOwnTimeout() throws Exception {
+    worker(Map.of("concurrency", 1));
+    schedule(1, 1, "throw");
+    assertOneEffectEach(1);
+    db.execute("select escapement.define_kind('job', p_timeout => '1 hour')");
+    schedule(2, 2, "");
+    assertOneEffectEach(2);
+    assertThat(db.column("select idle_timeout from shop.effect order by n")).containsExactly("10min", "1h");
+  }
+
+  @Test
   void itLeavesAServerThatIsReadOnly() throws Exception {
     Tool worker = worker(Map.of("concurrency", 1));
     // Its session stays read-only, like one on a former primary.
@@ -162,6 +173,7 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
       assertOneEffectEach(100);
       stop(worker);
       assertThat(Files.readString(worker.err())).doesNotContain("failed", "postponed");
+      assertThat(db.column("select distinct idle_timeout from shop.effect")).containsExactly("10min");
     }
   }
 
