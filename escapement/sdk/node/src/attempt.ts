@@ -90,6 +90,9 @@ export class Attempt {
       if (this.stage !== "done") return failureOf(error, this.stage, this.blameless);
       const text = describe(error);
       this.log.warn(`${this.name} is done, but then an interceptor threw ${text}`, error);
+    } finally {
+      // An attempt that was fetched ahead is old, so the collector would keep what it refers to.
+      this.rollBack = this.timedOut = undefined;
     }
     return undefined;
   }

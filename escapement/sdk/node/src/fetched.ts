@@ -23,7 +23,39 @@ export interface Fetched {
 // The end of an occurrence's id, or of its copy from release 0.3.0.
 const OCCURRENCE = /\/(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d))(?:\/retry-\d+)?$/;
 
-/** @internal Most handlers use neither signal, and Node creates one only when it is read. */
+const SOURCES = Symbol("sources");
+
+interface Lazy {
+  [SOURCES]: { data(): unknown; aborts: AbortController; stops: AbortController };
+}
+
+// Most handlers use neither signal, and Node creates one only when it is read. All tasks share these
+// getters, because the garbage collector is slow to free those of an object literal.
+const GETTERS: PropertyDescriptorMap & ThisType<Lazy> = {
+  data: {
+    enumerable: true,
+    configurable: true,
+    get() {
+      return this[SOURCES].data();
+    },
+  },
+  signal: {
+    enumerable: true,
+    configurable: true,
+    get() {
+      return this[SOURCES].aborts.signal;
+    },
+  },
+  stopping: {
+    enumerable: true,
+    configurable: true,
+    get() {
+      return this[SOURCES].stops.signal;
+    },
+  },
+};
+
+/** @internal */
 export function taskOf(
   row: Omit<Fetched, "token" | "lease_seconds" | "timeout_seconds">,
   format: Format,
@@ -31,23 +63,17 @@ export function taskOf(
   stops: AbortController,
 ): Task {
   const raw = row.data ?? Buffer.alloc(0);
-  const occurrence = Date.parse(OCCURRENCE.exec(row.event_id)?.[1] ?? "");
+  const occurrence = OCCURRENCE.exec(row.event_id)?.[1];
   let read: { data: unknown } | undefined;
-  return {
-    get data() {
-      try {
-        return (read ??= { data: format.read(raw.toString()) }).data;
-      } catch (error) {
-        const fault = format.hasCodec ? "does not fit the kind's codec" : "is not JSON";
-        throw new PermanentError(`the payload ${fault}: ${String(error)}`);
-      }
-    },
-    get signal() {
-      return aborts.signal;
-    },
-    get stopping() {
-      return stops.signal;
-    },
+  const data = () => {
+    try {
+      return (read ??= { data: format.read(raw.toString()) }).data;
+    } catch (error) {
+      const fault = format.hasCodec ? "does not fit the kind's codec" : "is not JSON";
+      throw new PermanentError(`the payload ${fault}: ${String(error)}`);
+    }
+  };
+  const fields: Omit<Task, "data" | "signal" | "stopping"> = {
     raw,
     kind: row.kind,
     source: row.source,
@@ -57,9 +83,11 @@ export function taskOf(
     attempt: row.attempt,
     triesLeft: row.tries_left,
     dueAt: new Date(row.due_at),
-    occurrenceTime: Number.isNaN(occurrence) ? null : new Date(occurrence),
+    occurrenceTime: occurrence && Date.parse(occurrence) ? new Date(occurrence) : null,
     idempotencyKey: row.idempotency_key,
     traceparent: row.traceparent,
     baggage: row.baggage,
   };
+  Object.defineProperty(fields, SOURCES, { value: { data, aborts, stops } });
+  return Object.defineProperties(fields, GETTERS) as Task;
 }
