@@ -5693,15 +5693,15 @@ function escapement.internal_wake_waiters(p_tasks bigint[])
 grant execute to escapement_dispatcher
 comment Wakes those who wait for marked tasks, after the marks' commits. Returns whether anybody waits for any task.
 
-function escapement.internal_worker_prefetch(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_free integer, p_requests bigint DEFAULT NULL::bigint)
+function escapement.internal_worker_prefetch(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_free integer)
   returns SETOF escapement.worker_task
   language plpgsql, volatile, parallel unsafe
   set search_path=escapement, pg_temp
-  body 47195dff1d688c9f2f66350c46018f7f
+  body 310660424cbd2229749b5b24d7ca363c
 grant execute to escapement_dispatcher
 comment worker_fetch() for a worker that can start only p_free of the tasks at once. A crash costs the others a
 try, so none of them may be on its last. If one is, the call leases only p_free tasks, and turns the
-setting escapement.last_try on. With p_requests, it admits first, as internal_worker_tasks() does.
+setting escapement.last_try on.
 
 function escapement.internal_worker_tasks(p_worker text, p_queue text, p_limit integer, p_kinds text[], p_requests bigint DEFAULT NULL::bigint)
   returns SETOF escapement.worker_task

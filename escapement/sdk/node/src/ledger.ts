@@ -57,18 +57,19 @@ export class Ledger implements Observer {
 
   /** `lastTry` says that a task is on its last try, which must not be fetched ahead. */
   async fetch({ queue, kinds, limit, free, xact, stop }: Fetch) {
-    const [name, last] =
-      limit > free
-        ? ["internal_worker_prefetch", `${free}, ${xact ?? null}`]
-        : xact === undefined
-          ? ["worker_fetch", stop]
-          : ["internal_worker_tasks", xact];
+    // A fetch that admits does not fetch ahead, which would delay the first task.
+    const [name, most, last] =
+      xact !== undefined
+        ? ["internal_worker_tasks", Math.min(limit, free), xact]
+        : limit > free
+          ? ["internal_worker_prefetch", limit, free]
+          : ["worker_fetch", limit, stop];
     // Without a task, there is still one row for the settings.
     const all = await this.call<Fetched & Record<"limit_wait" | "last_try", string | null>>(
       "select t.*, current_setting('escapement.limit_wait', true) as limit_wait," +
         " current_setting('escapement.last_try', true) as last_try" +
         ` from (select) one left join escapement.${name}(${literal(this.worker)}, ${literal(queue)},` +
-        ` ${limit}, ${texts(kinds)}, ${last}) t on true`,
+        ` ${most}, ${texts(kinds)}, ${last}) t on true`,
     );
     const rows = all.filter((row) => row.token);
     const lastTry = all[0]?.last_try === "on" || rows.some((row) => row.tries_left === 0);

@@ -10,7 +10,7 @@ import secrets
 import socket
 import time
 from contextlib import suppress
-from typing import Any, Final, LiteralString
+from typing import Any, Final
 
 import psycopg
 
@@ -41,9 +41,7 @@ SELECT: Final = (
 )
 FETCH: Final = SELECT + " escapement.worker_fetch(%s, %s, %s, %s::text[], %s) on true"
 ADMIT: Final = SELECT + " escapement.internal_worker_tasks(%s, %s, %s, %s::text[], %s) on true"
-PREFETCH: Final = (
-    SELECT + " escapement.internal_worker_prefetch(%s, %s, %s, %s::text[], %s, %s) on true"
-)
+PREFETCH: Final = SELECT + " escapement.internal_worker_prefetch(%s, %s, %s, %s::text[], %s) on true"
 
 
 class Fetcher:
@@ -277,16 +275,14 @@ class Fetcher:
         xact, admitted = admission or (None, None)
         for name, kinds in sorted(self._queues, key=lambda one: one[0] != admitted):
             self._fetched_at = time.monotonic()
-            free = self.handlers.free()
-            sql: LiteralString
-            last: tuple[object, ...]
-            if limit - found > free:
-                sql, last = PREFETCH, (free, xact if name == admitted else None)
+            wanted, free = limit - found, self.handlers.free()
+            if name == admitted:  # without fetching ahead, which would delay the first task
+                rows = self._ledger.call(ADMIT, self._name, name, min(wanted, free), kinds, xact)
+            elif wanted > free:
+                rows = self._ledger.call(PREFETCH, self._name, name, wanted, kinds, free)
             else:
-                sql, last = (ADMIT, (xact,)) if name == admitted else (FETCH, (stop,))
-            found += self._accept(
-                self._ledger.call(sql, self._name, name, limit - found, kinds, *last)
-            )
+                rows = self._ledger.call(FETCH, self._name, name, wanted, kinds, stop)
+            found += self._accept(rows)
         return found
 
     def _accept(self, rows: list[dict[str, Any]]) -> int:

@@ -59,20 +59,16 @@ grant execute on function escapement.internal_report_worker_schedules to escapem
 
 -- worker_fetch() for a worker that can start only p_free of the tasks at once. A crash costs the others a
 -- try, so none of them may be on its last. If one is, the call leases only p_free tasks, and turns the
--- setting escapement.last_try on. With p_requests, it admits first, as internal_worker_tasks() does.
+-- setting escapement.last_try on.
 create or replace function escapement.internal_worker_prefetch(p_worker text, p_queue text, p_limit int,
-  p_kinds text[], p_free int, p_requests bigint default null) returns setof escapement.worker_task
+  p_kinds text[], p_free int) returns setof escapement.worker_task
 language plpgsql security invoker set search_path = escapement, pg_temp as $$
 declare
   v_tasks worker_task[];
 begin
   -- A release would put the task at the end of its lane, so the claim is rolled back instead.
   begin
-    if p_requests is null then
-      v_tasks := array(select t from worker_fetch(p_worker, p_queue, p_limit, p_kinds) t);
-    else
-      v_tasks := array(select t from internal_worker_tasks(p_worker, p_queue, p_limit, p_kinds, p_requests) t);
-    end if;
+    v_tasks := array(select t from worker_fetch(p_worker, p_queue, p_limit, p_kinds) t);
     for i in p_free + 1 .. cardinality(v_tasks) loop
       if v_tasks[i].tries_left = 0 then
         raise sqlstate 'ES099';
@@ -80,7 +76,7 @@ begin
     end loop;
   exception when sqlstate 'ES099' then
     perform set_config('escapement.last_try', 'on', true);
-    v_tasks := array(select t from internal_worker_prefetch(p_worker, p_queue, p_free, p_kinds, p_free, p_requests) t);
+    v_tasks := array(select t from worker_fetch(p_worker, p_queue, p_free, p_kinds) t);
   end;
   return query select * from unnest(v_tasks);
 end $$;
