@@ -1,3 +1,4 @@
+import type { PoolClient } from "pg";
 import { describe, type Failure, failureOf, RELEASE, type Stage } from "./failure.js";
 import { type Fetched, taskOf } from "./fetched.js";
 import { intercept } from "./interceptors.js";
@@ -27,6 +28,10 @@ export class Attempt {
   blameless = false;
   /** Rolls the open transaction back, without waiting for the handler. Never rejects. */
   rollBack?: (reason: Error) => Promise<void> | void;
+  /** The attempt that is reserved to follow this one on its connection. */
+  next?: Attempt;
+  /** The connection on which the attempt before has begun this one's transaction. */
+  begun?: PoolClient;
   private reason?: Error;
   private timedOut?: (reason: Error) => void;
   private readonly aborts = new AbortController();
@@ -52,6 +57,12 @@ export class Attempt {
     // The estimate is early by the call's duration, and the ledger never shortens a live lease.
     this.leaseUntil = Math.max(this.leaseUntil, askedAt + leaseSeconds * 1000);
     this.renewAt = askedAt + Math.max((leaseSeconds * 1000) / 3, 20);
+  }
+
+  takeBegun(): PoolClient | undefined {
+    const { begun } = this;
+    this.begun = undefined;
+    return begun;
   }
 
   announceStop(): void {

@@ -12,22 +12,25 @@ export function literal(value: string | null | undefined): string {
 interface Session {
   /** A handler may set one that can't use the ledger. */
   role: string;
-  /** The limit on idle transactions that the session keeps. */
-  idle?: string;
+  /** Whether no pooler shares it. A pooler must get its session back between two tasks. */
+  isDirect: boolean;
 }
 
-/** Transactions on a pool of pg, with one message before the handler and one after it. */
+/**
+ * Transactions on a pool of pg, with one message before the handler and one after it. That one also
+ * begins the next attempt, if one waits, which saves a round trip.
+ */
 export class PoolTransactions implements Transactions {
   private readonly sessions = new WeakMap<pg.PoolClient, Session>();
 
-  /** Only the sessions of a pool that `isOwn` may keep settings. */
   constructor(
     private readonly pool: pg.Pool,
-    private readonly isOwn = false,
+    private readonly reserveNext?: () => Attempt | undefined,
   ) {}
 
   async complete(attempt: Attempt, work: Work): Promise<void> {
-    const client = await this.pool.connect();
+    const begun = attempt.takeBegun();
+    const client = begun ?? (await this.pool.connect());
     const loan = new Loan(client, (error) => {
       if (attempt.aborted) return;
       attempt.log.warn(`a query of ${attempt.name} is refused: ${error.message}`, error);
@@ -40,21 +43,18 @@ export class PoolTransactions implements Transactions {
     };
     attempt.rollBack = () => release(true);
     try {
-      const { token, timeout_seconds } = attempt.row;
-      const idle = `idle_in_transaction_session_timeout = '${timeout_seconds}s'`;
-      const session = this.sessions.get(client) ?? (await this.prepare(client, idle));
-      // With this name, another worker ends the session if the attempt ends without it.
-      await client.query(
-        `begin isolation level read committed; set local application_name = ${literal(token)}` +
-          (idle === session.idle ? "" : `; set local ${idle}`),
-      );
+      const session = this.sessions.get(client) ?? (await this.examine(client));
+      if (!begun) await client.query(begin(attempt));
       const result = await loan.during(() => work(loan.client));
       attempt.stage = "finish";
+      const next = (attempt.next = session.isDirect ? this.reserveNext?.() : undefined);
       // If the handler has ended its transaction, the name is no token any more.
       await client.query(
         `set local role ${session.role};` +
-          ` select escapement.worker_finish(current_setting('application_name'), ${literal(result)}); commit`,
+          ` select escapement.worker_finish(current_setting('application_name'), ${literal(result)});` +
+          ` commit${next ? `; ${begin(next)}` : ""}`,
       );
+      if (next && !released) [next.begun, released] = [client, true];
     } catch (error) {
       const mode = released ? undefined : await rollBack(client);
       attempt.blameless = sqlstate(error) === READ_ONLY && mode !== "off";
@@ -65,19 +65,26 @@ export class PoolTransactions implements Transactions {
     }
   }
 
-  /** A session keeps its first limit, which saves most tasks a statement, unless a pooler has it. */
-  private async prepare(client: pg.PoolClient, idle: string): Promise<Session> {
+  private async examine(client: pg.PoolClient): Promise<Session> {
     const { rows } = await client.query<{ role: string; pid: string }>(
       "select current_setting('role') as role, pg_backend_pid()::text as pid",
     );
-    const session: Session = { role: literal(rows[0]!.role) };
-    if (this.isOwn && rows[0]!.pid === String(Reflect.get(client, "processID"))) {
-      await client.query(`set ${idle}`);
-      session.idle = idle;
-    }
+    const { role, pid } = rows[0]!;
+    const session = {
+      role: literal(role),
+      isDirect: pid === String(Reflect.get(client, "processID")),
+    };
     this.sessions.set(client, session);
     return session;
   }
+}
+
+/** With the token as its name, another worker ends the session if the attempt ends without it. */
+function begin({ row }: Attempt): string {
+  return (
+    `begin isolation level read committed; set local application_name = ${literal(row.token)};` +
+    ` set local idle_in_transaction_session_timeout = '${row.timeout_seconds}s'`
+  );
 }
 
 /** Returns the session's transaction_read_only. One message keeps a pooler on that session. */

@@ -94,7 +94,10 @@ export class Worker {
     this.ledger = new Ledger(this.pools.ledger, this.name);
     this.transactions = tasks.adapter
       ? new OrmTransactions(tasks.adapter, this.ledger)
-      : new PoolTransactions(this.pools.handlers, true);
+      : new PoolTransactions(this.pools.handlers, () =>
+          // Interceptors run before the transaction begins.
+          tasks.interceptors.length === 0 ? this.ready.shift() : undefined,
+        );
   }
 
   /**
@@ -315,7 +318,12 @@ export class Worker {
           // Only the ledger knows whether a commit without an answer has failed.
           if (attempt.stage !== "finish") attempt.logFailure();
         }
+        const { next } = attempt;
+        attempt.next = undefined;
+        if (next && this.stopAt === Infinity) this.ready.unshift(next);
+        else if (next) next.failure ??= RELEASE;
         this.startHandlers();
+        next?.takeBegun()?.release(true); // it has not started
         if (failure || this.wantsTasks() || this.stopAt !== Infinity) this.wake();
       });
     }

@@ -71,6 +71,7 @@ class Attempt:
         self.running = False
         self.runner: int | asyncio.Task[Any] = 0  # its thread or its task
         self.replaced = False  # whether it no longer counts towards the concurrency
+        self.reserve_next: Callable[[Attempt], Attempt | None] | None = None
         self.failure: Failure | None = None
         self.error: BaseException | None = None
         self.report_at = 0.0
@@ -133,13 +134,27 @@ class Attempt:
         self._waits_since, self._stage = time.monotonic(), "begin"
         return self._in_own(begin) if isinstance(begin, Session) else self._in(begin)
 
+    def _begin(self) -> str:
+        return (
+            f"begin isolation level read committed; set local application_name = '{self.token}';"
+            f" set local idle_in_transaction_session_timeout = '{self.timeout:f}s'"
+        )
+
     async def _in_own(self, session: Session) -> None:
-        """With one message before the handler, and one after it."""
+        """The message that commits also begins the next attempt, which saves a round trip."""
         connection = await session.connection()
         try:
-            await session.begin(self.token, self.timeout)
+            begun_for, session.begun_for = session.begun_for, None
+            if begun_for is not self:
+                await session.send(self._begin())
             result = await self._call(connection)
-            await session.send(f"set local role to default; {FINISH % literal(result)}; commit")
+            # A pooler must get its session back between two tasks.
+            following = self.reserve_next(self) if self.reserve_next and session.is_direct else None
+            await session.send(
+                f"set local role to default; {FINISH % literal(result)}; commit"
+                + ("; " + following._begin() if following else "")
+            )
+            session.begun_for = following
             self._stage = "commit"
         except BaseException as error:
             await session.roll_back(error)

@@ -41,7 +41,9 @@ SELECT: Final = (
 )
 FETCH: Final = SELECT + " escapement.worker_fetch(%s, %s, %s, %s::text[], %s) on true"
 ADMIT: Final = SELECT + " escapement.internal_worker_tasks(%s, %s, %s, %s::text[], %s) on true"
-PREFETCH: Final = SELECT + " escapement.internal_worker_prefetch(%s, %s, %s, %s::text[], %s) on true"
+PREFETCH: Final = (
+    SELECT + " escapement.internal_worker_prefetch(%s, %s, %s, %s::text[], %s) on true"
+)
 
 
 class Fetcher:

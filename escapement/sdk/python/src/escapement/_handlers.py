@@ -47,6 +47,7 @@ class Handlers:
         self._waiting: deque[Attempt] = deque()
         # Idle ones, by style. The last used is taken first, so that a task rarely needs a new one.
         self._sessions: dict[bool, list[Session]] = {False: [], True: []}
+        self._reserved: dict[Attempt, Attempt] = {}  # to follow a committing one in its session
         self._running = self._stuck = self._idle_threads = self._finished = 0
 
     def use_running_loop(self) -> None:
@@ -63,7 +64,7 @@ class Handlers:
     def free(self) -> int:
         """How many further attempts could start at once."""
         with self._lock:
-            return self.concurrency - self._running
+            return max(0, self.concurrency - self._running - len(self._reserved))
 
     def take_finished(self) -> int:
         """How many attempts have ended since the last call."""
@@ -129,6 +130,8 @@ class Handlers:
         while self._waiting and self._running < self.concurrency and self.is_open:
             attempt = self._waiting.popleft()
             attempt.running = True
+            # Interceptors run before the transaction begins.
+            attempt.reserve_next = None if self._interceptors else self._reserve_next
             self._running += 1
             is_async = attempt.kind._is_async
             idle = self._sessions[is_async]
@@ -147,6 +150,12 @@ class Handlers:
                         target=self._work, name="escapement-handler", daemon=True
                     ).start()
                 self._inbox.put((attempt, session))
+
+    def _reserve_next(self, attempt: Attempt) -> Attempt | None:
+        with self._lock:
+            if self._waiting and self._waiting[0].kind._is_async == attempt.kind._is_async:
+                self._reserved[attempt] = self._waiting.popleft()
+            return self._reserved.get(attempt)
 
     def is_orphaned(self) -> bool:
         """Whether the application has closed the event loop without stopping the worker."""
@@ -178,9 +187,13 @@ class Handlers:
             failure = UNCOMMITTED
         is_async = attempt.kind._is_async
         with self._lock:
-            if reused := self.is_open and not attempt.replaced:
+            # It is started first, and with this session.
+            if following := self._reserved.pop(attempt, None):
+                self._waiting.appendleft(following)
+            is_needed = self.is_open and not attempt.replaced
+            if keeps_session := is_needed and session.begun_for in (None, following):
                 self._sessions[is_async].append(session)
-                self._idle_threads += not is_async
+            self._idle_threads += is_needed and not is_async
             attempt.running = False
             attempt.failure = attempt.failure or failure
             self._stuck -= attempt.replaced
@@ -191,7 +204,7 @@ class Handlers:
             else:
                 self._held.discard(attempt)
             self._start_waiting(on_loop=is_async)
-        if not reused:
+        if not keeps_session:
             session.close()
         self._ended(failure)
-        return reused
+        return is_needed

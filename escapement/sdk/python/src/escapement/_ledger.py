@@ -83,12 +83,12 @@ class Session:
         self._conninfo = make_conninfo("", **given)
         self._type: Any = _AsyncConnection if is_async else _Connection
         self._connection: Any = None
-        self._idle_limit: str | None = None
+        self.begun_for: object = None  # the attempt whose transaction is open, before its start
 
     async def connection(self) -> Any:
         if self._connection is None or self._connection.closed:
             opened = await awaited(self._type.connect(self._conninfo, autocommit=True))
-            self._connection, self._idle_limit = opened, None
+            self._connection, self.begun_for = opened, None
             try:
                 if (await first_row(opened, "select pg_backend_pid()"))[
                     0
@@ -99,17 +99,10 @@ class Session:
                 raise
         return self._connection
 
-    async def begin(self, name: str, idle_seconds: float) -> None:
-        """Begins a transaction with a name, which the server ends if it is idle for too long."""
-        limit = f"idle_in_transaction_session_timeout = '{idle_seconds:f}s'"
-        # A session of its own keeps the first limit, which saves most tasks a statement.
-        if self._idle_limit is None and self._connection.prepare_threshold is not None:
-            await self.send("set " + limit)
-            self._idle_limit = limit
-        await self.send(
-            f"begin isolation level read committed; set local application_name = '{name}'"
-            + ("" if limit == self._idle_limit else "; set local " + limit)
-        )
+    @property
+    def is_direct(self) -> bool:
+        """Whether no pooler shares the server's session."""
+        return self._connection.prepare_threshold is not None
 
     async def send(self, statements: str) -> psycopg.pq.abc.PGresult:
         """Returns the last result. A lost connection is an error, and is not opened again."""

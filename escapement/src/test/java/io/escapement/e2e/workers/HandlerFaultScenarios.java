@@ -108,14 +108,45 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
   }
 
   @Test
-  void eachTransactionMayBeIdleForItsOwnTimeout() throws Exception {
-    worker(Map.of("concurrency", 1));
-    schedule(1, 1, "throw");
-    assertOneEffectEach(1);
-    db.execute("select escapement.define_kind('job', p_timeout => '1 hour')");
-    schedule(2, 2, "");
-    assertOneEffectEach(2);
-    assertThat(db.column("select idle_timeout from shop.effect order by n")).containsExactly("10min", "1h");
+  void aTransactionThatBeginsWithTheCommitBeforeItBelongsToItsOwnTask() throws Exception {
+    db.execute(
+        """
+        alter table shop.effect add name text default current_setting('application_name'),
+          add began timestamptz default now();
+        create function shop.at_commit() returns trigger language plpgsql as $$
+        begin
+          perform pg_sleep(0.003);
+          assert new.attempt > 1 or new.n % 7 > 0;
+          return null;
+        end $$;
+        create constraint trigger at_commit after insert on shop.effect initially deferred
+          for each row execute function shop.at_commit()""");
+    call("'declare'");
+    schedule(1, 1, "seem fast and hold");
+    schedule(2, 300, "");
+    openGate();
+    Tool first = worker(Map.of("concurrency", 1));
+    String chained =
+        """
+        select count(*) from (
+          select began < lag(f.created_at) over (order by f.created_at) as early
+          from shop.effect e join escapement.effect f on f.task_id = split_part(name, ':', 2)::bigint) e
+        where early""";
+    await().until(() -> db.number(chained) >= 20);
+    stop(first);
+    assertThat(db.column("select id from escapement.task where state = 'CLAIMED'")).isEmpty();
+
+    worker();
+    assertOneEffectEach(300);
+    assertThat(
+            db.column(
+                """
+                select n from shop.effect e join escapement.intent i on i.event_id = 'job/' || n
+                where name not like concat_ws(':', 'escapement', i.first_task, e.attempt, '%')"""))
+        .isEmpty();
+    assertThat(outcomes()).contains("FAILED").doesNotContain("LEASE_EXPIRED");
+    String open = "select pid from pg_stat_activity where application_name like 'escapement:%'";
+    await().until(() -> db.column(open).isEmpty());
   }
 
   @Test
@@ -173,7 +204,8 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
       assertOneEffectEach(100);
       stop(worker);
       assertThat(Files.readString(worker.err())).doesNotContain("failed", "postponed");
-      assertThat(db.column("select distinct idle_timeout from shop.effect")).containsExactly("10min");
+      assertThat(db.column("select distinct idle_timeout from shop.effect"))
+          .containsExactly("10min");
     }
   }
 
