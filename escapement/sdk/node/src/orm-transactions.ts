@@ -31,6 +31,10 @@ export class OrmTransactions implements Transactions {
       if (!(await this.observer.hasCommitted(xact))) {
         throw new Error("the ORM's transaction has not committed; await each of its queries");
       }
+    } catch (error) {
+      // The ORM may have given up on its rollback.
+      if (handling) await this.observer.disconnect(attempt.row.token).catch(ignore);
+      throw error;
     } finally {
       await handling?.catch(ignore); // until then, it counts towards the concurrency
     }
@@ -89,22 +93,22 @@ export class OrmTransactions implements Transactions {
       await selectOne(db, sql`select pg_terminate_backend(pg_backend_pid())`).catch(ignore);
       throw new Error("the ORM's connection is read-only; connect to the primary");
     }
-    let result;
     try {
-      result = await work();
+      const result = await work();
+      attempt.stage = "finish";
+      await selectOne(db, sql`select set_config('role', ${role}, true)`);
+      // If the handler has ended its transaction, the name is no token any more.
+      const { xact } = await selectOne<{ xact: string }>(
+        db,
+        sql`select pg_current_xact_id()::text as xact
+          from escapement.worker_finish(current_setting('application_name'), ${result})`,
+      );
+      return xact;
     } catch (error) {
-      // The rollback would wait for a running statement.
-      if (attempt.aborted) await this.observer.interrupt(token).catch(ignore);
+      // The rollback would wait for a running statement. With pg's query_timeout, it would never be
+      // sent, and the connection's next transaction would commit these writes.
+      await this.observer.interrupt(token).catch(ignore);
       throw error;
     }
-    attempt.stage = "finish";
-    await selectOne(db, sql`select set_config('role', ${role}, true)`);
-    // If the handler has ended its transaction, the name is no token any more.
-    const { xact } = await selectOne<{ xact: string }>(
-      db,
-      sql`select pg_current_xact_id()::text as xact
-        from escapement.worker_finish(current_setting('application_name'), ${result})`,
-    );
-    return xact;
   }
 }

@@ -4,6 +4,7 @@ import { sqlstate } from "./failure.js";
 import { Loan } from "./loan.js";
 
 const READ_ONLY = "25006";
+const FRESH_MS = 100; // an older transaction begins again, for its now() and to test its connection
 
 export function literal(value: string | null | undefined): string {
   return value === null || value === undefined ? "null" : pg.escapeLiteral(value);
@@ -14,6 +15,8 @@ interface Session {
   role: string;
   /** Whether no pooler shares it. A pooler must get its session back between two tasks. */
   isDirect: boolean;
+  /** When the last commit was sent. */
+  sentAt: number;
 }
 
 /**
@@ -44,10 +47,15 @@ export class PoolTransactions implements Transactions {
     attempt.rollBack = () => release(true);
     try {
       const session = this.sessions.get(client) ?? (await this.examine(client));
-      if (!begun) await client.query(begin(attempt));
+      if (!begun) {
+        await client.query(begin(attempt));
+      } else if (performance.now() > session.sentAt + FRESH_MS) {
+        await client.query(`rollback; ${begin(attempt)}`);
+      }
       const result = await loan.during(() => work(loan.client));
       attempt.stage = "finish";
       const next = (attempt.next = session.isDirect ? this.reserveNext?.() : undefined);
+      session.sentAt = performance.now();
       // If the handler has ended its transaction, the name is no token any more.
       await client.query(
         `set local role ${session.role};` +
@@ -72,6 +80,7 @@ export class PoolTransactions implements Transactions {
     const { role, pid } = rows[0]!;
     const session = {
       role: literal(role),
+      sentAt: 0,
       isDirect: pid === String(Reflect.get(client, "processID")),
     };
     this.sessions.set(client, session);

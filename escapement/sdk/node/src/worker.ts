@@ -221,9 +221,11 @@ export class Worker {
   /** Does what is due, and returns when to do so again. */
   private async turn(): Promise<number> {
     const now = performance.now();
-    if (this.stopAt !== Infinity || (this.ready[0]?.arrivedAt ?? now) < now - MAX_WAIT_MS) {
+    const reserved = [...this.running].flatMap(({ next }) => (next && !next.failure ? [next] : []));
+    const since = Math.min(...[...reserved, ...this.ready.slice(0, 1)].map((one) => one.arrivedAt));
+    if (this.stopAt !== Infinity || since < now - MAX_WAIT_MS) {
       this.prefetch = 0;
-      for (const attempt of this.ready.splice(0)) attempt.failure = RELEASE;
+      for (const attempt of [...reserved, ...this.ready.splice(0)]) attempt.failure = RELEASE;
     }
     const held = [...this.held];
     for (const attempt of held) if (attempt.leaseUntil <= now) this.lose(attempt);
@@ -320,7 +322,7 @@ export class Worker {
         }
         const { next } = attempt;
         attempt.next = undefined;
-        if (next && this.stopAt === Infinity) this.ready.unshift(next);
+        if (next && !next.failure && this.stopAt === Infinity) this.ready.unshift(next);
         else if (next) next.failure ??= RELEASE;
         this.startHandlers();
         next?.takeBegun()?.release(true); // it has not started

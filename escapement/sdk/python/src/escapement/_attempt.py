@@ -51,6 +51,7 @@ EXPLANATIONS = {
 }
 POSTPONE_SECONDS = 1
 MAX_BEGIN_SECONDS = 10
+FRESH_SECONDS = 0.1  # an older transaction begins again, for its now() and to test its connection
 
 
 class Attempt:
@@ -147,9 +148,12 @@ class Attempt:
             begun_for, session.begun_for = session.begun_for, None
             if begun_for is not self:
                 await session.send(self._begin())
+            elif time.monotonic() > session.begun_at + FRESH_SECONDS:
+                await session.send("rollback; " + self._begin())
             result = await self._call(connection)
             # A pooler must get its session back between two tasks.
             following = self.reserve_next(self) if self.reserve_next and session.is_direct else None
+            session.begun_at = time.monotonic()
             await session.send(
                 f"set local role to default; {FINISH % literal(result)}; commit"
                 + ("; " + following._begin() if following else "")

@@ -8,6 +8,7 @@ import threading
 from collections import deque
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from itertools import islice
 from typing import Any
 
 from escapement._attempt import Attempt, Transaction
@@ -74,7 +75,8 @@ class Handlers:
 
     def waiting_since(self) -> float | None:
         with self._lock:
-            return self._waiting[0].arrived_at if self._waiting else None
+            first = (*self._reserved.values(), *islice(self._waiting, 1))
+            return min((attempt.arrived_at for attempt in first), default=None)
 
     def add(self, attempts: list[Attempt]) -> None:
         with self._lock:
@@ -90,6 +92,8 @@ class Handlers:
         with self._lock:
             while self._waiting:
                 self._waiting.pop().failure = RELEASE
+            while self._reserved:
+                self._reserved.popitem()[1].failure = RELEASE
 
     def release_all(self) -> list[Attempt]:
         with self._lock:

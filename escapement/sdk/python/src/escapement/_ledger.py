@@ -84,6 +84,7 @@ class Session:
         self._type: Any = _AsyncConnection if is_async else _Connection
         self._connection: Any = None
         self.begun_for: object = None  # the attempt whose transaction is open, before its start
+        self.begun_at = 0.0
 
     async def connection(self) -> Any:
         if self._connection is None or self._connection.closed:

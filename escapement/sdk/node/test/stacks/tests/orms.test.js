@@ -236,6 +236,21 @@ test.for(ORMS)("$name leaves a session that has become read-only", async (stack)
   expect(await db.notes()).toEqual(["1", "2"]);
 });
 
+// Kysely and Prisma 8 share this code, and each case takes seconds.
+test.for([KNEX, DRIZZLE, PRISMA_7])(
+  "with $name, pg's query_timeout leaves no writes behind",
+  async (stack) => {
+    const app = applicationOf(stack, `${db.url}?query_timeout=1500`, 1);
+    const job = await start(app, {}, async (task, tx) => {
+      await stack.write(tx, String(task.attempt));
+      if (task.attempt === 1) await stack.run(tx, "do 'begin perform pg_sleep(3.5); end'");
+    });
+    await db.reaches(job, 1, "DONE");
+    expect(await db.notes()).toHaveLength(1);
+    expect(await db.notes()).not.toContain("1");
+  },
+);
+
 test("Drizzle gets its pool's place back if a connection is lost at its begin", async () => {
   const app = applicationOf(DRIZZLE, db.url, 1);
   const job = app.kind({ maxAttempts: 1 }).handle(() => {});

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.escapement.e2e.CuttingProxy;
 import io.escapement.e2e.clients.Tool;
 import io.escapement.embedded.JavaProcess;
+import io.escapement.ledger.OwnerSession;
 import io.escapement.ledger.TestPgBouncer;
 import java.nio.file.Files;
 import java.util.Map;
@@ -115,7 +116,7 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
           add began timestamptz default now();
         create function shop.at_commit() returns trigger language plpgsql as $$
         begin
-          perform pg_sleep(0.003);
+          perform pg_sleep(case when new.n % 40 = 0 then 0.15 else 0.003 end);
           assert new.attempt > 1 or new.n % 7 > 0;
           return null;
         end $$;
@@ -128,12 +129,14 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
     Tool first = worker(Map.of("concurrency", 1));
     String chained =
         """
-        select count(*) from (
-          select began < lag(f.created_at) over (order by f.created_at) as early
+        select previous from (
+          select began < lag(f.created_at) over (order by f.created_at) as early,
+            lag(n) over (order by f.created_at) as previous
           from shop.effect e join escapement.effect f on f.task_id = split_part(name, ':', 2)::bigint) e
         where early""";
-    await().until(() -> db.number(chained) >= 20);
+    await().until(() -> db.column(chained).size() >= 40);
     stop(first);
+    assertThat(db.column(chained + " and previous % 40 = 0")).as("after a slow commit").isEmpty();
     assertThat(db.column("select id from escapement.task where state = 'CLAIMED'")).isEmpty();
 
     worker();
@@ -147,6 +150,28 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
     assertThat(outcomes()).contains("FAILED").doesNotContain("LEASE_EXPIRED");
     String open = "select pid from pg_stat_activity where application_name like 'escapement:%'";
     await().until(() -> db.column(open).isEmpty());
+  }
+
+  @Test
+  void aTaskThatWaitsForASlowCommitIsReleased() throws Exception {
+    db.execute(
+        """
+        create function shop.at_commit() returns trigger language plpgsql
+          as 'begin perform pg_advisory_xact_lock(17); return null; end';
+        create constraint trigger at_commit after insert on shop.effect initially deferred
+          for each row execute function shop.at_commit()""");
+    call("'declare'");
+    schedule(1, 1, "seem fast and hold");
+    schedule(2, 3, "");
+    try (OwnerSession lock = new OwnerSession(db)) {
+      lock.run("select pg_advisory_lock(17)");
+      worker(Map.of("concurrency", 1));
+      await().until(() -> db.number("select count(*) from escapement.task where attempt > 0") == 3);
+      openGate();
+      await().until(this::outcomes, all -> all.size() == 2);
+      assertThat(outcomes()).containsOnly("RELEASED");
+    }
+    assertOneEffectEach(3);
   }
 
   @Test
