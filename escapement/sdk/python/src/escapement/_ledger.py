@@ -91,9 +91,8 @@ class Session:
             opened = await awaited(self._type.connect(self._conninfo, autocommit=True))
             self._connection, self.begun_for = opened, None
             try:
-                if (await first_row(opened, "select pg_backend_pid()"))[
-                    0
-                ] != opened.info.backend_pid:
+                (pid,) = await first_row(opened, "select pg_backend_pid()")
+                if pid != opened.info.backend_pid:
                     opened.prepare_threshold = None  # a pooler may change the session
             except BaseException:
                 self.close()
