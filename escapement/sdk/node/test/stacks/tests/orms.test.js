@@ -22,10 +22,10 @@ function applicationOf({ open }, url = db.url, max = undefined) {
 /** Starts a worker, and schedules the task 1. */
 async function start(app, options, handler, workerOptions) {
   const job = app.kind(options).handle(handler);
-  const { stop } = await startWorker(app, db.url, workerOptions);
+  const { stop, worker } = await startWorker(app, db.url, workerOptions);
   await job.schedule(db.pool, {}, { id: 1 });
   await db.admit();
-  return Object.assign(job, { stop });
+  return Object.assign(job, { stop, worker });
 }
 
 describe.each(ORMS)("$name", (stack) => {
@@ -208,15 +208,18 @@ test("a call of Prisma with several statements does not go on after the rollback
   await blocker.query("begin; lock table note");
   const thrown = Promise.withResolvers();
   let call;
-  const job = await start(applicationOf(PRISMA_7), { maxAttempts: 1 }, async (_, tx) => {
+  const started = start(applicationOf(PRISMA_7), { maxAttempts: 1 }, async (_, tx) => {
     // It selects twice, and then inserts.
     const create = { text: "late", owner: { connect: { name: "Ada" } } };
     const upsert = tx.note.upsert({ where: { id: -1 }, create, update: {} });
     call = Promise.allSettled([upsert]);
     await until(async () => (await sessions(`${IN_ATTEMPT} and wait_event = 'relation'`)).length);
+    const { worker } = await started;
+    worker.ledger.interrupt = async () => {}; // as if it came between two statements
     setImmediate(thrown.resolve);
     throw new Error("meanwhile");
   });
+  const job = await started;
   await thrown.promise;
   await blocker.query("commit");
   await db.reaches(job, 1, "QUARANTINED");

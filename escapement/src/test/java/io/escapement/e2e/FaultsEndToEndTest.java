@@ -307,6 +307,7 @@ class FaultsEndToEndTest {
     named.removeAll(Set.of(roles.split(" ")));
     named.remove("escapement_outbox"); // a slot
     named.removeAll(Set.of("escapement_requests", "escapement_tasks", "escapement_ends")); // NOTIFY
+    named.remove("escapement_worker"); // a command for Django
     named.remove("escapement_id"); // a misspelt header
     WireFormat.file("asyncapi.yaml")
         .at("/components/messages/deadLetter/headers/properties")
