@@ -33,12 +33,10 @@ class NodeStacksEndToEndTest {
       ProcessBuilder command =
           new ProcessBuilder("node", "node_modules/vitest/vitest.mjs", "run")
               .directory(stacks.toFile());
-      String url = "postgresql://%s@127.0.0.1:%d/%s";
-      command
-          .environment()
-          .put(
-              "LEDGER_URL",
-              url.formatted(EmbeddedDatabase.USER, server.port(), MigratedServer.DATABASE));
+      String url =
+          "postgresql://%s@127.0.0.1:%d/%s"
+              .formatted(EmbeddedDatabase.USER, server.port(), MigratedServer.DATABASE);
+      command.environment().put("LEDGER_URL", url);
       command.environment().put("GUIDE", Path.of("../docs/guides/node.md").toRealPath().toString());
       command.environment().put("NO_COLOR", "1");
       try (Tool vitest = Tool.start(command, "", scratch)) {
