@@ -350,3 +350,41 @@ def test_a_heartbeat_after_the_commit_interrupts_no_interceptor(ledger, db, task
 
     asyncio.run(main())
     assert ended == [1]
+
+
+def test_the_lent_connection_has_each_form_of_call_and_leaves_no_socket(ledger, db, tasks):
+    job, large = tasks.kind("job", backoff=0.01), "x" * 8_000_000
+    closed = []
+    ended = "select pg_terminate_backend(pid, 60000) from pg_stat_activity where pid = "
+
+    @job.handler
+    async def run(task, connection):
+        if task.data == "close" and not closed:
+            closed.append(await connection.close())
+        with pytest.raises(TimeoutError):
+            async with connection.transaction(), asyncio.timeout(0.05):
+                await connection.execute("select pg_sleep(600)")
+        cursor = await connection.execute("select %s::text", [large])
+        assert await cursor.fetchone() == (large,)
+        async with cursor.copy("copy note from stdin") as copy:
+            await copy.write_row([task.data])
+        async with connection.pipeline():
+            await cursor.executemany("select %s", [[n] for n in range(1000)])
+        assert len([row async for row in cursor.stream("select generate_series(1, 99)")]) == 99
+        assert [one async for one in connection.notifies(timeout=0.01)] == []
+        return [connection.info.backend_pid, large[:250_000]]
+
+    def steps():
+        job.schedule(db, "first", id=1)
+        ledger.column(ended + str(job.wait(db, 1, 120)[0]))
+        job.schedule(db, "close", id=2)
+        job.wait(db, 2, 120)
+
+    async def main():
+        async with Worker(tasks, ledger.url, poll_interval=0.02):
+            await asyncio.to_thread(steps)
+        return len(asyncio.get_running_loop()._selector.get_map())
+
+    assert asyncio.run(main()) == 1  # the loop's own
+    assert ledger.notes() == ["close", "first"]
+    assert ledger.outcomes() == ["COMPLETED", "RELEASED", "FAILED", "COMPLETED"]

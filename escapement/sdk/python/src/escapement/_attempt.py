@@ -3,6 +3,7 @@
 import asyncio
 import inspect
 import logging
+import socket
 import sys
 import threading
 import time
@@ -13,9 +14,10 @@ from typing import Any, Final
 
 import psycopg
 
+from escapement._async_connection import AsyncConnection
 from escapement._failure import RELEASE, Failure, decision, describe
 from escapement._guards import guard
-from escapement._ledger import Session, disconnect, lend, literal
+from escapement._ledger import Session, literal
 from escapement._sql import (
     ReadOnlyServerError,
     first_row,
@@ -23,7 +25,7 @@ from escapement._sql import (
     require_writable,
     sqlstate,
 )
-from escapement._styles import Event, StyleError, enter
+from escapement._styles import Event, StyleError, awaited, enter
 from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task
 from escapement._tasks import AnyKind, Interceptor, Manager
 
@@ -189,17 +191,19 @@ class Attempt:
         if self.task.stopped.is_set() or not self._undecided.acquire(False):
             raise Snooze(0)
         self._stage = "handler"
-        lend(connection, self)
+        if is_lent := isinstance(connection, AsyncConnection):
+            connection.lend(self)
         try:
             result: Any = self.kind._handler(self.task, connection)
             if self.kind._is_async:
                 result = await result
         finally:
-            lend(connection, None)
+            if is_lent:
+                connection.lend(None)
             # An unfinished stream keeps the lock, and even a rollback would wait for it.
             is_own = isinstance(connection, psycopg.BaseConnection)
             if busy := is_own and connection.lock.locked():
-                await disconnect(connection)
+                await _disconnect(connection)
         if busy:
             raise RuntimeError("a query still runs; read its stream() to the end, or await it")
         if self.task.stopped.is_set():  # it may have returned early
@@ -270,6 +274,18 @@ class Attempt:
 
     def __str__(self) -> str:
         return f"attempt {self.task.attempt} of {self.task.source} {self.task.event_id}"
+
+
+async def _disconnect(connection: Any) -> None:
+    """Ends the session, and lets a query that waits for it fail."""
+    if type(connection) is not AsyncConnection and isinstance(connection, psycopg.AsyncConnection):
+        # Closing would leave its socket in the event loop, and the next one would get that number.
+        with suppress(OSError, psycopg.Error):
+            with socket.socket(fileno=socket.dup(connection.fileno())) as duplicate:
+                duplicate.shutdown(socket.SHUT_RDWR)
+            async with asyncio.timeout(0.1), connection.lock:
+                pass
+    await awaited(connection.close())
 
 
 def _stack(runner: "int | asyncio.Task[Any]") -> str:

@@ -129,6 +129,7 @@ class Handlers:
     async def unwind(self) -> None:
         if self._tasks:
             await asyncio.wait(self._tasks, timeout=UNWIND_SECONDS)
+        await asyncio.sleep(0.01)  # the loop closes the sockets of the sessions
 
     def _start_waiting(self, on_loop: bool = False) -> None:
         while self._waiting and self._running < self.concurrency and self.is_open:
