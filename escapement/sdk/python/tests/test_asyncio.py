@@ -360,7 +360,10 @@ def test_the_lent_connection_has_each_form_of_call_and_leaves_no_socket(ledger, 
     @job.handler
     async def run(task, connection):
         if task.data == "close" and not closed:
+            running = asyncio.create_task(connection.execute("select pg_sleep(1)"))
+            await asyncio.sleep(0)
             closed.append(await connection.close())
+            await running
         with pytest.raises(TimeoutError):
             async with connection.transaction(), asyncio.timeout(0.05):
                 await connection.execute("select pg_sleep(600)")

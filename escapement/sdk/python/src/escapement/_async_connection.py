@@ -75,7 +75,10 @@ class AsyncConnection(psycopg.AsyncConnection[Any]):
             events = next(gen)
             while True:
                 try:
-                    events = gen.send(await self._ready(events))
+                    ready = await self._ready(events)
+                    if self.closed:  # psycopg's generators in C would use the freed connection
+                        raise psycopg.OperationalError("the connection is closed")
+                    events = gen.send(ready)
                 except asyncio.CancelledError as error:
                     # Like psycopg, it cancels the query and reads its answer.
                     if cancellation or self.pgconn.transaction_status != ACTIVE:

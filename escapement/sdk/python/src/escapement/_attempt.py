@@ -25,7 +25,7 @@ from escapement._sql import (
     require_writable,
     sqlstate,
 )
-from escapement._styles import Event, StyleError, awaited, enter
+from escapement._styles import Event, StyleError, awaited, enter, is_async
 from escapement._task import KEEP_TRANSACTION, PermanentError, Snooze, Task
 from escapement._tasks import AnyKind, Interceptor, Manager
 
@@ -277,14 +277,15 @@ class Attempt:
 
 
 async def _disconnect(connection: Any) -> None:
-    """Ends the session, and lets a query that waits for it fail."""
-    if type(connection) is not AsyncConnection and isinstance(connection, psycopg.AsyncConnection):
-        # Closing would leave its socket in the event loop, and the next one would get that number.
-        with suppress(OSError, psycopg.Error):
-            with socket.socket(fileno=socket.dup(connection.fileno())) as duplicate:
-                duplicate.shutdown(socket.SHUT_RDWR)
-            async with asyncio.timeout(0.1), connection.lock:
-                pass
+    """Ends the session. A query that runs must fail first, or it would use the freed connection."""
+    with suppress(OSError, psycopg.Error):
+        duplicate = socket.socket(fileno=socket.dup(connection.fileno()))
+        with duplicate:
+            duplicate.shutdown(socket.SHUT_RDWR)
+    sleep: Any = asyncio.sleep if is_async(connection) else time.sleep
+    for _ in range(20):  # an unfinished stream never releases the lock
+        if connection.lock.locked():
+            await awaited(sleep(0.01))
     await awaited(connection.close())
 
 
