@@ -71,6 +71,9 @@ class LedgerModelPostgresTest {
       Start start = startFor(wanted);
       for (int i = 0; i < MAX_EPISODES && !coverage.cases.containsKey(wanted); i++) {
         assertAgreement(start.features, start.seed + i, coverage);
+        if (i > 0 && coverage.cases.containsKey(wanted)) {
+          LOG.warn("{} is drawn only by the seed {}; start there", wanted, start.seed + i);
+        }
       }
     }
     assertThat(coverage.cases).as("cases with -Dledger.seed=%d", SEED).containsKeys(Case.values());
@@ -105,6 +108,7 @@ class LedgerModelPostgresTest {
           new Start(0, Set.of(Feature.APPLICATIONS));
       case RETRY_CANCELLED -> new Start(38, Set.of(Feature.RETRIES));
       case LOCKED_TASK_REPLACED -> new Start(18, Set.of(Feature.KEYS, Feature.TRANSACTIONS));
+      case OCCURRENCE_SKIPPED -> new Start(85, EnumSet.allOf(Feature.class));
       case OVERLAP_PREVENTED -> new Start(52, Set.of(Feature.SCHEDULES));
       case MARK_OUTLIVED_ITS_LEASE -> new Start(21, Set.of(Feature.KEYS, Feature.MARKS));
       case LOCKED_TASK_NOT_FORGOTTEN ->
