@@ -253,6 +253,32 @@ def test_failures_within_asyncio_use_tries_and_late_queries_write_nothing(ledger
     assert ledger.notes() == ["once"]
 
 
+def test_a_query_that_outlasts_its_handler_fails_on_an_applications_connection(ledger, db, tasks):
+    job, queries = tasks.kind("job", backoff=0.01), []
+
+    @asynccontextmanager
+    async def transaction():
+        async with await psycopg.AsyncConnection.connect(ledger.url) as connection:
+            yield connection
+
+    @job.handler
+    async def run(task, connection):
+        await connection.execute("insert into note values (%s)", [str(task.attempt)])
+        if task.attempt == 1:
+            queries.append(asyncio.create_task(connection.execute("select pg_sleep(600)")))
+            await asyncio.sleep(0)
+
+    def steps():
+        job.schedule(db, 1, id=1)
+        job.wait(db, 1, 120)
+        until(queries[0].done)
+
+    beside(tasks, ledger, steps, transaction=transaction)
+    assert "server closed the connection" in str(queries[0].exception())
+    assert "a query still runs" in ledger.failures()[0]
+    assert ledger.notes() == ["2"]
+
+
 def test_a_start_that_fails_raises_in_the_lifespan(ledger, empty, tasks):
     @tasks.kind("job").handler
     async def run(task, connection): ...

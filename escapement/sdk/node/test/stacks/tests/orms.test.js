@@ -353,6 +353,27 @@ test("another ORM needs only an adapter", async () => {
   expect(await db.notes()).toEqual(["own"]);
 });
 
+test("a transaction that the ORM does not roll back can't be committed later", async () => {
+  let left;
+  const adapter = {
+    query: (text, values) => db.pool.query(text, values),
+    async transact(work) {
+      await left?.query("commit").catch(() => {});
+      const client = (left = await db.pool.connect());
+      onTestFinished(() => client.release(true));
+      await client.query("begin");
+      await work(client, client);
+      await client.query("commit");
+    },
+  };
+  const job = await start(application({ orm: adapter }), {}, async (task, client) => {
+    await client.query("insert into note (text) values ($1)", [task.attempt]);
+    if (task.attempt === 1) throw new Error("not yet");
+  });
+  await db.reaches(job, 1, "DONE");
+  expect(await db.notes()).toEqual(["2"]);
+});
+
 test("an adapter with another isolation level is refused", async () => {
   const url = `${db.url}?options=-cdefault_transaction_isolation%3Dserializable`;
   const pool = new pg.Pool({ connectionString: url });

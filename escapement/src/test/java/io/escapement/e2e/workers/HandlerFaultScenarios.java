@@ -18,6 +18,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Crashes and outages while handlers run. */
 abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
 
+  private static final String NOTE_TRANSACTIONS =
+      """
+      alter table shop.effect add name text default current_setting('application_name'),
+        add began timestamptz default now(), add pid int default pg_backend_pid()""";
+
+  /** The tasks whose last message has also begun the next transaction of their session. */
+  private static final String CHAINED =
+      """
+      select previous from (
+        select began < lag(f.created_at) over session as early, lag(n) over session as previous
+        from shop.effect e join escapement.effect f on f.task_id = split_part(name, ':', 2)::bigint
+        window session as (partition by pid order by f.created_at)) e
+      where early""";
+
   HandlerFaultScenarios(Library library) {
     super(library, null);
   }
@@ -110,10 +124,9 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
 
   @Test
   void aTransactionThatBeginsWithTheCommitBeforeItBelongsToItsOwnTask() throws Exception {
+    db.execute(NOTE_TRANSACTIONS);
     db.execute(
         """
-        alter table shop.effect add name text default current_setting('application_name'),
-          add began timestamptz default now();
         create function shop.at_commit() returns trigger language plpgsql as $$
         begin
           perform pg_sleep(case when new.n % 40 = 0 then 0.15 else 0.003 end);
@@ -127,16 +140,9 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
     schedule(2, 300, "");
     openGate();
     Tool first = worker(Map.of("concurrency", 1));
-    String chained =
-        """
-        select previous from (
-          select began < lag(f.created_at) over (order by f.created_at) as early,
-            lag(n) over (order by f.created_at) as previous
-          from shop.effect e join escapement.effect f on f.task_id = split_part(name, ':', 2)::bigint) e
-        where early""";
-    await().until(() -> db.column(chained).size() >= 40);
+    await().until(() -> db.column(CHAINED).size() >= 40);
     stop(first);
-    assertThat(db.column(chained + " and previous % 40 = 0")).as("after a slow commit").isEmpty();
+    assertThat(db.column(CHAINED + " and previous % 40 = 0")).as("after a slow commit").isEmpty();
     assertThat(db.column("select id from escapement.task where state = 'CLAIMED'")).isEmpty();
 
     worker();
@@ -218,6 +224,7 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
 
   @Test
   void itWorksBehindAPoolerThatHasFewerSessionsThanItHasConnections() throws Exception {
+    db.execute(NOTE_TRANSACTIONS);
     try (TestPgBouncer pooler =
         TestPgBouncer.inFrontOf(db.config())
             .login(LOGIN, LOGIN)
@@ -231,6 +238,7 @@ abstract class HandlerFaultScenarios extends WorkerProtocolScenarios {
       assertThat(Files.readString(worker.err())).doesNotContain("failed", "postponed");
       assertThat(db.column("select distinct idle_timeout from shop.effect"))
           .containsExactly("10min");
+      assertThat(db.column(CHAINED)).as("the pooler gets each session back").isEmpty();
     }
   }
 
