@@ -63,7 +63,7 @@ public record ApplicationSetup(
   /** The same, with a step between the two. The login's rights depend on the ledger's mode. */
   public Migrator.Result run(LedgerConfig config, String slot, String password, Runnable setMode) {
     DirectConnection.require(config, "setup");
-    execute(config, beforeInstall(), "");
+    execute(config, arguments() + SqlScript.setup("administrator") + beforeInstall(), "");
     Migrator.Result result = Migrator.run(config, slot);
     setMode.run();
     execute(config, loginSql(), password);
@@ -104,18 +104,17 @@ public record ApplicationSetup(
   }
 
   private String loginSql() {
+    return arguments() + SqlScript.setup("login") + topicsSql();
+  }
+
+  private String arguments() {
     return """
         set local escapement.application = %s;
         set local escapement.login = %s;
         set local escapement.with_server = %s;
 
-        %s%s"""
-        .formatted(
-            literal(application),
-            literal(login),
-            withServer,
-            SqlScript.setup("login"),
-            topicsSql());
+        """
+        .formatted(literal(application), literal(login), withServer);
   }
 
   private String topicsSql() {

@@ -297,6 +297,19 @@ class ManagedServerPostgresTest {
   }
 
   @Test
+  void aSetupWithTheApplicationsOwnLoginIsRefusedBeforeThatOwnsTheLedger() throws SQLException {
+    server.execute("postgres", "create role shop login; " + LedgerRepair.CREATE_ROLES);
+    server.execute("postgres", "create database escapement owner shop");
+    ApplicationSetup setup = new ApplicationSetup("shop", "shop", false);
+
+    assertThatThrownBy(() -> setup.run(login("shop"), "slot", ""))
+        .hasMessageEndingWith("run setup with an administrator as ledger.user");
+    setup.run(login("postgres"), "slot", "");
+
+    assertThat(takes("shop", Role.DISPATCHER)).isTrue();
+  }
+
+  @Test
   void anErrorOfTheScriptDoesNotQuoteIt() throws SQLException {
     administer("create database escapement");
     server.execute("escapement", "create publication escapement_outbox");
