@@ -2,9 +2,11 @@
 
 import asyncio
 import contextvars
+import importlib
 import signal
 import socket
 import threading
+import time
 from contextlib import asynccontextmanager
 
 import anyio
@@ -15,7 +17,7 @@ from conftest import block, until
 from sqlalchemy import event, text
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 
-from escapement import Snooze, Worker
+from escapement import Snooze, Worker, _async_connection
 
 DRIVERS = pytest.mark.parametrize("driver", ["psycopg", "asyncpg"])
 
@@ -254,19 +256,34 @@ def test_failures_within_asyncio_use_tries_and_late_queries_write_nothing(ledger
 
 
 def test_a_query_that_outlasts_its_handler_fails_on_an_applications_connection(ledger, db, tasks):
-    job, queries = tasks.kind("job", backoff=0.01), []
+    job, queries, ran_at_close = tasks.kind("job", backoff=0.01), [], []
+    endless = "select generate_series(1, 100000000)"
+    blocked = """select 1 from pg_stat_activity
+        where datname = current_database() and wait_event = 'ClientWrite'"""
+
+    async def keep_loop_busy():
+        while not ran_at_close:
+            time.sleep(0.01)  # noqa: ASYNC251
+            await asyncio.sleep(0)
 
     @asynccontextmanager
     async def transaction():
         async with await psycopg.AsyncConnection.connect(ledger.url) as connection:
-            yield connection
+            try:
+                yield connection
+            finally:
+                ran_at_close.append(connection.lock.locked())
 
     @job.handler
     async def run(task, connection):
         await connection.execute("insert into note values (%s)", [str(task.attempt)])
         if task.attempt == 1:
-            queries.append(asyncio.create_task(connection.execute("select pg_sleep(600)")))
+            with socket.socket(fileno=socket.dup(connection.fileno())) as same:
+                same.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4_000_000)
+            queries.append(asyncio.create_task(connection.execute(endless)))
             await asyncio.sleep(0)
+            until(lambda: ledger.column(blocked))
+            queries.append(asyncio.create_task(keep_loop_busy()))
 
     def steps():
         job.schedule(db, 1, id=1)
@@ -274,7 +291,8 @@ def test_a_query_that_outlasts_its_handler_fails_on_an_applications_connection(l
         until(queries[0].done)
 
     beside(tasks, ledger, steps, transaction=transaction)
-    assert "server closed the connection" in str(queries[0].exception())
+    assert isinstance(queries[0].exception(), psycopg.OperationalError)
+    assert not any(ran_at_close)
     assert "a query still runs" in ledger.failures()[0]
     assert ledger.notes() == ["2"]
 
@@ -417,3 +435,74 @@ def test_the_lent_connection_has_each_form_of_call_and_leaves_no_socket(ledger, 
     assert asyncio.run(main()) == 1  # the loop's own
     assert ledger.notes() == ["close", "first"]
     assert ledger.outcomes() == ["COMPLETED", "RELEASED", "FAILED", "COMPLETED"]
+
+
+@pytest.mark.parametrize("loop", ["asyncio", "uvloop"])
+def test_a_session_that_ends_between_two_queries_fails_its_attempt(loop, ledger, db, tasks):
+    job = tasks.kind("job", backoff=0.01)
+
+    @job.handler
+    async def run(task, connection):
+        if task.attempt < 3:
+            end = f"select pg_terminate_backend({connection.info.backend_pid}, 60000)"
+            await asyncio.to_thread(ledger.column, end)
+        if task.attempt == 1:
+            await connection.execute("select 1")
+
+    async def main():
+        async with Worker(tasks, ledger.url, poll_interval=0.02, grace=0):
+            job.schedule(db, 1, id=1)
+            await asyncio.to_thread(job.wait, db, 1, 120)
+
+    importlib.import_module(loop).run(main())
+    assert ledger.outcomes() == ["FAILED", "FAILED", "COMPLETED"]
+
+
+def test_a_loop_may_start_its_tasks_eagerly(ledger, db, tasks):
+    job = tasks.kind("job")
+
+    @job.handler
+    async def run(task, connection): ...
+
+    async def main():
+        asyncio.get_running_loop().set_task_factory(asyncio.eager_task_factory)
+        async with Worker(tasks, ledger.url, poll_interval=0.02, concurrency=1):
+            tasks.schedule_all(db, [job.request(n) for n in range(50)])
+            await asyncio.to_thread(ledger.await_tasks, "DONE", 50)
+
+    asyncio.run(main())
+    assert ledger.outcomes().count("COMPLETED") == 50
+
+
+def test_a_query_that_ignores_its_cancellation_loses_its_connection(monkeypatch, ledger, db, tasks):
+    monkeypatch.setattr(_async_connection, "CANCEL_SECONDS", 0.2)
+    job = tasks.kind("job", max_attempts=1)
+    deaf = """do $$ begin raise notice ''; perform pg_sleep(600);
+        exception when query_canceled then perform pg_sleep(600); end $$"""
+
+    @job.handler
+    async def run(task, connection):
+        async with asyncio.timeout(None) as timeout:
+            connection.add_notice_handler(lambda _: timeout.reschedule(0))
+            await connection.execute(deaf)
+
+    beside(tasks, ledger, lambda: (job.schedule(db, 1), ledger.await_tasks("QUARANTINED")), grace=0)
+    assert ledger.failures()[0].startswith("TimeoutError")
+
+
+def test_what_an_attempt_leaves_behind_cannot_interrupt_the_next(ledger, db, tasks):
+    job, contexts = tasks.kind("job", max_attempts=1), []
+
+    @job.handler
+    async def run(task, connection):
+        contexts.append(contextvars.copy_context())
+        if task.attempt == 1:
+            raise Snooze(0)
+        with pytest.raises(psycopg.InterfaceError, match="has ended"):
+            contexts[0].run(connection.cancel)
+        for late in (connection.cancel_safe, connection.close):
+            with pytest.raises(psycopg.InterfaceError, match="has ended"):
+                await asyncio.create_task(late(), context=contexts[0])
+
+    beside(tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120)), concurrency=1)
+    assert ledger.outcomes() == ["RELEASED", "COMPLETED"]

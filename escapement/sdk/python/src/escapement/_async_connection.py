@@ -35,7 +35,28 @@ class AsyncConnection(psycopg.AsyncConnection[Any]):
         refuse_end(self)
 
     async def close(self) -> None:
+        self._require_borrower()
+        self._closed = True  # otherwise it counts as broken
         self.disconnect()
+
+    def cancel(self) -> None:
+        self._require_borrower()
+        super().cancel()
+
+    async def cancel_safe(self, **options: Any) -> None:
+        self._require_borrower()
+        await self._cancel_query(**options)
+
+    async def _cancel_query(self, **options: Any) -> None:
+        if hasattr(super(), "cancel_safe"):  # from psycopg 3.2 on
+            await super().cancel_safe(**options)
+        else:
+            super().cancel()
+
+    def _require_borrower(self) -> None:
+        """A later call would reach another task's transaction, or none."""
+        if _borrower.get() not in (None, self._lent_to):
+            raise psycopg.InterfaceError("the attempt has ended; await each of its queries")
 
     def disconnect(self) -> None:
         """Any thread may call this. A query that waits for the server then fails."""
@@ -65,9 +86,7 @@ class AsyncConnection(psycopg.AsyncConnection[Any]):
 
     async def wait(self, gen: Generator[Any, Any, Any], *args: Any, **kwargs: Any) -> Any:
         """Each query of psycopg gets here. The generator yields the events that it waits for."""
-        if _borrower.get() not in (None, self._lent_to):
-            # It would run in another task's transaction, or in none.
-            raise psycopg.InterfaceError("the attempt has ended; await each of its queries")
+        self._require_borrower()
         if args or kwargs:  # it needs a timeout
             return await super().wait(gen, *args, **kwargs)
         cancellation = None
@@ -84,14 +103,13 @@ class AsyncConnection(psycopg.AsyncConnection[Any]):
                     if cancellation or self.pgconn.transaction_status != ACTIVE:
                         raise
                     cancellation = error
-                    if hasattr(self, "cancel_safe"):  # from psycopg 3.2 on
-                        await self.cancel_safe(timeout=CANCEL_SECONDS)
-                    else:
-                        self.cancel()
+                    limit = asyncio.get_running_loop().call_later(CANCEL_SECONDS, self.disconnect)
+                    await self._cancel_query(timeout=CANCEL_SECONDS)
         except StopIteration as end:
             return end.value
         finally:
             if cancellation:
+                limit.cancel()
                 raise cancellation
 
     def _ready(self, events: int) -> "asyncio.Future[int]":
@@ -135,12 +153,18 @@ class _Watch:
         return True
 
     def _wake(self, event: int) -> None:
+        if self.is_closed:
+            return
         if event == EVENT_WRITE:
             self._loop.remove_writer(self._socket.fileno())
         if self._future and not self._future.done():
             self._future.set_result(event)
-        elif event == EVENT_READ and self._is_readable():
+            # uvloop reports an error only once, and then drops the registration.
+            ends = bool(self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR))
+        else:
             # Nobody reads, so the loop would call this again and again.
+            ends = event == EVENT_READ and self._is_readable()
+        if ends:
             self.is_closed = True
             self._loop.remove_reader(self._socket.fileno())
             self._loop.remove_writer(self._socket.fileno())

@@ -282,6 +282,8 @@ async def _disconnect(connection: Any) -> None:
         duplicate = socket.socket(fileno=socket.dup(connection.fileno()))
         with duplicate:
             duplicate.shutdown(socket.SHUT_RDWR)
+            while duplicate.recv(1 << 20):  # the query would first read all of this
+                pass
     sleep: Any = asyncio.sleep if is_async(connection) else time.sleep
     for _ in range(20):  # an unfinished stream never releases the lock
         if connection.lock.locked():

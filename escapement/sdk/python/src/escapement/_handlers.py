@@ -176,7 +176,8 @@ class Handlers:
 
     def _start_task(self, attempt: Attempt, session: Session) -> None:
         steps = attempt.run(self._interceptors, self._transaction or session)
-        attempt.runner = task = asyncio.create_task(steps, context=self._context.copy())
+        # The loop's task factory might start it eagerly, while the lock is held.
+        attempt.runner = task = asyncio.Task(steps, context=self._context.copy())
         self._tasks.add(task)
         # A task that is cancelled before its first step runs no code at all.
         task.add_done_callback(functools.partial(self._task_ended, attempt, session))
