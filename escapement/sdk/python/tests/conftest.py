@@ -21,6 +21,10 @@ from escapement.testing import install
 SERVER = urlsplit(os.environ["TEST_SERVER_URL"])
 GUIDES = Path(__file__).parents[4] / "docs/guides"
 PATIENCE = 120  # seconds
+# A done task gets its last attempt a little after its commit. This returns those that are locked.
+FINALIZE = """select escapement.internal_finalize_marks(array(
+    select id from escapement.task where state = 'CLAIMED'
+      and id in (select task_id from escapement.effect)))"""
 
 
 def address(database, login=None):
@@ -70,10 +74,14 @@ class Ledger:
         return self.column("select text from note order by text")
 
     def outcomes(self):
-        return self.column("select outcome from escapement.attempt order by task_id, number")
+        return self._attempts("outcome")
 
     def failures(self):
-        return self.column("select detail from escapement.attempt order by task_id, number")
+        return self._attempts("detail")
+
+    def _attempts(self, column):
+        until(lambda: not self.column(FINALIZE))
+        return self.column(f"select {column} from escapement.attempt order by task_id, number")
 
     def await_tasks(self, state, count=1):
         sql = f"select count(*) from escapement.task where state = '{state}'"

@@ -13,6 +13,10 @@ export const TABLES = `
   create table note (id serial primary key, text text not null,
     customer text references customer deferrable initially deferred)`;
 const LOGIN = "node_shop";
+// A done task gets its last attempt a little after its commit. This returns those that are locked.
+const FINALIZE = `select escapement.internal_finalize_marks(array(
+  select id from escapement.task where state = 'CLAIMED'
+    and id in (select task_id from escapement.effect)))`;
 
 export const unique = (prefix) => `${prefix}_${randomBytes(4).toString("hex")}`;
 
@@ -57,12 +61,14 @@ export async function createDatabase({ ledger = true } = {}) {
     ...{ name, url, pool, admin, column, admit },
     close: () => Promise.all([pool.end(), admin.end()]),
     notes: () => column("select text from note order by id"),
-    outcomes: (kind) =>
-      column(
+    async outcomes(kind) {
+      await until(async () => (await column(FINALIZE)).length === 0);
+      return column(
         `select outcome from escapement.attempt a join escapement.task t on t.id = a.task_id
          where t.kind = $1 order by task_id, number`,
         [kind.name],
-      ),
+      );
+    },
     /** Admits requests, as a server would, until the task has one of the states. */
     reaches: (kind, id, ...states) =>
       until(async () => {

@@ -261,7 +261,6 @@ test("Drizzle gets its pool's place back if a connection is lost at its begin", 
   app.orm.$client.once("acquire", (client) => client.connection.stream.destroy());
   await job.schedule(db.pool, {}, { id: 1 });
   await db.reaches(job, 1, "DONE");
-  await until(async () => (await db.outcomes(job)).length === 2);
   expect(await db.outcomes(job)).toEqual(["RELEASED", "COMPLETED"]);
 });
 
