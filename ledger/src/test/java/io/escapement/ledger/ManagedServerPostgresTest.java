@@ -310,6 +310,19 @@ class ManagedServerPostgresTest {
   }
 
   @Test
+  void theCreatorOfTheRolesMayBeTheApplicationFromPostgres16On() throws SQLException {
+    administer("create database escapement");
+    Runnable run = () -> new ApplicationSetup("shop", "admin", false).run(login("admin"), "s", "");
+
+    if (server.number("postgres", "show server_version_num") < 160_000) {
+      assertThatThrownBy(run::run).hasMessageContaining("would own the ledger");
+    } else {
+      run.run();
+      assertThat(query("admin", "select count(*)::text from escapement.settings")).contains("1");
+    }
+  }
+
+  @Test
   void anErrorOfTheScriptDoesNotQuoteIt() throws SQLException {
     administer("create database escapement");
     server.execute("escapement", "create publication escapement_outbox");
