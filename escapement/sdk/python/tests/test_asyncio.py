@@ -406,7 +406,8 @@ def test_the_lent_connection_has_each_form_of_call_and_leaves_no_socket(ledger, 
         if task.data == "close" and not closed:
             running = asyncio.create_task(connection.execute("select pg_sleep(1)"))
             await asyncio.sleep(0)
-            closed.append(await connection.close())
+            await connection.close()
+            closed.append(connection.broken)
             await running
         with pytest.raises(TimeoutError):
             async with connection.transaction(), asyncio.timeout(0.05):
@@ -434,6 +435,7 @@ def test_the_lent_connection_has_each_form_of_call_and_leaves_no_socket(ledger, 
 
     assert asyncio.run(main()) == 1  # the loop's own
     assert ledger.notes() == ["close", "first"]
+    assert closed == [False]
     assert ledger.outcomes() == ["COMPLETED", "RELEASED", "FAILED", "COMPLETED"]
 
 
@@ -506,3 +508,17 @@ def test_what_an_attempt_leaves_behind_cannot_interrupt_the_next(ledger, db, tas
 
     beside(tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120)), concurrency=1)
     assert ledger.outcomes() == ["RELEASED", "COMPLETED"]
+
+
+def test_a_query_that_obeys_its_cancellation_keeps_its_connection(ledger, db, tasks):
+    job = tasks.kind("job", max_attempts=1)
+
+    @job.handler
+    async def run(task, connection):
+        with pytest.raises(TimeoutError):
+            async with connection.transaction(), asyncio.timeout(0.05):
+                await connection.execute("select pg_sleep(600)")
+        await asyncio.sleep(_async_connection.CANCEL_SECONDS)
+
+    beside(tasks, ledger, lambda: (job.schedule(db, 1, id=1), job.wait(db, 1, 120)))
+    assert ledger.outcomes() == ["COMPLETED"]

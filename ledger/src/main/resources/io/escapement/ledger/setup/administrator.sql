@@ -1,5 +1,6 @@
--- setup_application refuses the ledger's owner, but only when the migration has made it that.
--- Operators need no such call. From PostgreSQL 16 on, the creator of the roles is one.
+-- The user who migrates owns the ledger, and setup_application refuses the owner as an application's
+-- login. So refuse that login here, before the migration, unless it will be an operator: login.sql
+-- skips setup_application for those. From PostgreSQL 16 on, the user who creates the roles is one.
 do $$
 begin
   if current_user = current_setting('escapement.login') and to_regnamespace('escapement') is null
