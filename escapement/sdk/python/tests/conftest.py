@@ -21,10 +21,9 @@ from escapement.testing import install
 SERVER = urlsplit(os.environ["TEST_SERVER_URL"])
 GUIDES = Path(__file__).parents[4] / "docs/guides"
 PATIENCE = 120  # seconds
-# A done task gets its last attempt a little after its commit. This returns those that are locked.
-FINALIZE = """select escapement.internal_finalize_marks(array(
-    select id from escapement.task where state = 'CLAIMED'
-      and id in (select task_id from escapement.effect)))"""
+# Done tasks whose last attempt is not stored yet. The worker does that a little after the commit.
+MARKED = """select id from escapement.task
+    where state = 'CLAIMED' and id in (select task_id from escapement.effect)"""
 
 
 def address(database, login=None):
@@ -80,7 +79,7 @@ class Ledger:
         return self._attempts("detail")
 
     def _attempts(self, column):
-        until(lambda: not self.column(FINALIZE))
+        until(lambda: not self.column(MARKED))
         return self.column(f"select {column} from escapement.attempt order by task_id, number")
 
     def await_tasks(self, state, count=1):

@@ -153,8 +153,6 @@ class _Watch:
         return True
 
     def _wake(self, event: int) -> None:
-        if self.is_closed:
-            return
         if event == EVENT_WRITE:
             self._loop.remove_writer(self._socket.fileno())
         if self._future and not self._future.done():

@@ -13,10 +13,9 @@ export const TABLES = `
   create table note (id serial primary key, text text not null,
     customer text references customer deferrable initially deferred)`;
 const LOGIN = "node_shop";
-// A done task gets its last attempt a little after its commit. This returns those that are locked.
-const FINALIZE = `select escapement.internal_finalize_marks(array(
-  select id from escapement.task where state = 'CLAIMED'
-    and id in (select task_id from escapement.effect)))`;
+// Done tasks whose last attempt is not stored yet. The worker does that a little after the commit.
+const MARKED = `select id from escapement.task
+  where state = 'CLAIMED' and id in (select task_id from escapement.effect)`;
 
 export const unique = (prefix) => `${prefix}_${randomBytes(4).toString("hex")}`;
 
@@ -62,7 +61,7 @@ export async function createDatabase({ ledger = true } = {}) {
     close: () => Promise.all([pool.end(), admin.end()]),
     notes: () => column("select text from note order by id"),
     async outcomes(kind) {
-      await until(async () => (await column(FINALIZE)).length === 0);
+      await until(async () => (await column(MARKED)).length === 0);
       return column(
         `select outcome from escapement.attempt a join escapement.task t on t.id = a.task_id
          where t.kind = $1 order by task_id, number`,

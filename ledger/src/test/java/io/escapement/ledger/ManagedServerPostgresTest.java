@@ -316,10 +316,11 @@ class ManagedServerPostgresTest {
 
     if (server.number("postgres", "show server_version_num") < 160_000) {
       assertThatThrownBy(run::run).hasMessageContaining("would own the ledger");
+      new ApplicationSetup("shop", "postgres", false).run(login("postgres"), "s", "");
     } else {
       run.run();
-      assertThat(query("admin", "select count(*)::text from escapement.settings")).contains("1");
     }
+    assertThat(query("postgres", "select count(*)::text from escapement.settings")).contains("1");
   }
 
   @Test
