@@ -11,6 +11,7 @@ import pytest
 from conftest import block, until, working
 
 from escapement import PermanentError, Snooze, Tasks, Worker
+from escapement._fetcher import Fetcher
 from escapement.testing import make_task
 
 TRANSACTIONS = pytest.mark.parametrize("own", [True, False], ids=["own sessions", "given ones"])
@@ -155,6 +156,15 @@ def test_no_last_try_is_leased_before_a_handler_is_free(guarded, ledger, db, tas
     mail, quick = tasks.kind("mail", max_attempts=1), tasks.kind("quick")
     started, gate = threading.Event(), threading.Event()
     mail.handler(lambda task, connection: started.set() or gate.wait())
+    fetch, fetched_ahead = Fetcher._fetch, threading.Event()
+
+    def observed_fetch(fetcher, limit, **options):
+        found = fetch(fetcher, limit, **options)
+        if limit > 20 and not options.get("admission"):
+            fetched_ahead.set()
+        return found
+
+    monkeypatch.setattr(Fetcher, "_fetch", observed_fetch)
 
     @quick.handler
     def seem_fast(task, connection):
@@ -162,18 +172,15 @@ def test_no_last_try_is_leased_before_a_handler_is_free(guarded, ledger, db, tas
         tasks.schedule_all(db, mails)
         until(lambda: ledger.column("select count(*) from escapement.task") == [21])
         worker._fetcher.handlers._finished += 10_000
-        until(lambda: worker._fetcher._prefetch or fetches())
-
-    def fetches():
-        return ledger.column("select 1 from escapement.task where kind = 'mail' and attempt > 0")
+        until(fetched_ahead.is_set)
 
     with working(tasks, ledger.url, concurrency=1) as worker:
         quick.schedule(db, 0)
         assert started.wait(120)
-        leased = len(fetches())
+        leased = ledger.column("select 1 from escapement.task where kind = 'mail' and attempt > 0")
         gate.set()
         ledger.await_tasks("DONE", 21)
-    assert leased == (1 if guarded else 20)
+    assert len(leased) == (1 if guarded else 20)
     assert set(ledger.outcomes()) == {"COMPLETED"}
 
 
