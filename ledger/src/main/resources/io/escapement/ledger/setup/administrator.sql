@@ -1,6 +1,7 @@
--- The user who migrates owns the ledger, and setup_application refuses the owner as an application's
--- login. So refuse that login here, before the migration, unless it will be an operator: login.sql
--- skips setup_application for those. From PostgreSQL 16 on, the user who creates the roles is one.
+-- Stops setup before the application's login becomes the ledger's owner. The user who migrates owns
+-- the ledger, and setup_application would refuse that user afterwards.
+-- Operators are exempt, because login.sql doesn't call setup_application for them. If the roles don't
+-- exist yet, their creator becomes an operator from PostgreSQL 16 on, and a superuser always is one.
 do $$
 begin
   if current_user = current_setting('escapement.login') and to_regnamespace('escapement') is null
